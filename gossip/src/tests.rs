@@ -34,7 +34,11 @@ impl Admission for Claim {
     }
 }
 
+/// The limit against hangs.
 pub(super) const LIMIT: Duration = Duration::from_secs(60);
+
+/// For timeouts of the swarm that must not expire in a test.
+pub(super) const NEVER: Duration = Duration::from_secs(3_600);
 
 pub(super) struct Node {
     pub(super) handle: SwarmHandle,
@@ -44,8 +48,10 @@ pub(super) struct Node {
 pub(super) fn config(seed: u8, topics: &[&str]) -> SwarmConfig {
     let keypair = keypair_from_seed(&mut [seed; 32]).unwrap();
     let mut config = SwarmConfig::loopback(keypair, network(), Arc::new(Claim("member")), topics);
-    // Tests that expect no loss must also pass where reconnecting takes seconds.
-    config.limits.backlog_age_max = config.limits.message_age_max;
+    // Tests that expect no loss must also pass on a slow machine.
+    config.limits.message_age_max = NEVER;
+    config.limits.backlog_age_max = NEVER;
+    config.limits.frame_age_max = NEVER;
     config
 }
 

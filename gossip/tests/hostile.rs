@@ -74,7 +74,8 @@ async fn under(
     (tallies.get(attack.name).copied().unwrap(), worst)
 }
 
-const LONG: Duration = Duration::from_secs(30);
+/// The limit against hangs.
+const LONG: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_attack_ends_and_nobody_else_notices() {

@@ -26,7 +26,7 @@ use crate::config::Limits;
 use crate::event::SwarmEvent;
 use crate::handle::Shared;
 use crate::inbox::Delivery;
-use crate::tests::{Node, config, pair, start, until};
+use crate::tests::{NEVER, Node, config, pair, start, until};
 
 pub(crate) mod raw;
 
@@ -136,7 +136,7 @@ async fn sender_and_slow_receiver() -> (Node, Node) {
     let mut slow = config(2, &[]);
     slow.limits.inbox_count_max = 16;
     let mut sender = config(1, &[]);
-    sender.limits.stream_timeout = Duration::from_secs(600);
+    sender.limits.stream_timeout = NEVER;
     sender.limits.backlog_age_max = BACKLOG_AGE;
     let (a, b) = (start(sender).await, start(slow).await);
     a.connect(&b).await;

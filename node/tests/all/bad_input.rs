@@ -1,6 +1,8 @@
 //! Invalid input: each case is refused with a stable error kind or exit code, without a panic or lost data.
 
-use crate::support::net::{Endpoint, LONG, Local, Net, Person, Process, Rng, copy, node, reserve_ports, seed, turn};
+use crate::support::net::{
+    Endpoint, LONG, LONG_MS, Local, Net, Person, Process, Rng, copy, node, reserve_ports, seed, turn,
+};
 use serde_json::{Value, json};
 use smt_api::schema::WaitFor;
 use smt_harness::Signal;
@@ -56,7 +58,7 @@ fn call(method: &str, params: Value) -> Vec<u8> {
 }
 
 fn submit(payment: &[u8], wait: &str) -> Vec<u8> {
-    call("smt_submitTransaction", json!({"payment": hex::encode(payment), "wait": wait, "timeout_ms": 15_000}))
+    call("smt_submitTransaction", json!({"payment": hex::encode(payment), "wait": wait, "timeout_ms": LONG_MS}))
 }
 
 /// A row: what is sent, and the word, retryability and HTTP status it must come back with.
@@ -240,7 +242,7 @@ fn requests() {
     // Same seq and other payment, while the first waits for its turn: both endpoints lead to one gateway, which keeps the first.
     let held = net.sign(payer, 2, payee, 20);
     for (endpoint, other) in [(here, 21), (there, 22)] {
-        endpoint.submit(&held, WaitFor::Received, 1_000).expect("one ahead of its turn is held");
+        endpoint.submit(&held, WaitFor::Received, LONG_MS).expect("one ahead of its turn is held");
         let rival = row(
             "same seq and other payment",
             submit(&net.sign(payer, 2, payee, other).to_bytes(), "final"),
@@ -258,7 +260,10 @@ fn requests() {
         let submitted = endpoint.pay(&signed, WaitFor::Final);
         net.check_final(&signed, &submitted);
         // The very same bytes again are no error.
-        assert_eq!(endpoint.submit(&signed, WaitFor::Final, 5_000).expect("the same bytes are safe").id, submitted.id);
+        assert_eq!(
+            endpoint.submit(&signed, WaitFor::Final, LONG_MS).expect("the same bytes are safe").id,
+            submitted.id
+        );
         balance -= 20;
     }
     for endpoint in &net.endpoints {
@@ -393,7 +398,7 @@ fn it_runs_in_a_container_and_leaves_nothing_behind() {
     let status = fs::read_to_string("/proc/self/status").unwrap();
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:")).unwrap().trim();
     let is_deaf = u64::from_str_radix(ignored, 16).unwrap() & 1 != 0;
-    process.stop(if is_deaf { Signal::TERM } else { Signal::HUP }, LONG);
+    process.stop(if is_deaf { Signal::TERM } else { Signal::HUP });
     assert!(left().is_empty(), "{:?}", left());
 
     let (code, text) = refused(&[SMALL, &["--disk-reserve-mib", "4000000000"]].concat(), &[]);

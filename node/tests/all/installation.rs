@@ -1,5 +1,5 @@
 //! The program as a release installs it: called through a link, without a checkout, and without any other program on the path.
-use crate::support::net::PROGRAM;
+use crate::support::net::{LONG, PROGRAM};
 use clap::ValueEnum as _;
 use serde_json::Value;
 use smt_harness::{Process, eventually, output};
@@ -9,9 +9,7 @@ use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
 
-const PATIENCE: Duration = Duration::from_secs(120);
 const CIRCUITS: &str = "a prefix/share/smt-node/circuits";
 const PACKED: &[u8] = include_bytes!("../../../circuits/vectors/transfer-16.r1cs.br");
 
@@ -100,9 +98,9 @@ fn dev_starts_a_prover_with_the_installed_circuit_unless_told_not_to() {
     let start = |flags: &str| {
         Process::spawn("dev", machine.command(&format!("dev --shards 1 --rpc-port 0 {flags}")), None).unwrap()
     };
-    assert_eq!(start("--json --prove=false").ready::<Value>(PATIENCE).unwrap()["circuit"], Value::Null);
+    assert_eq!(start("--json --prove=false").ready::<Value>(LONG).unwrap()["circuit"], Value::Null);
     let dev = start("--json");
-    assert_eq!(dev.ready::<Value>(PATIENCE).unwrap()["circuit"], "step-3-3-2");
+    assert_eq!(dev.ready::<Value>(LONG).unwrap()["circuit"], "step-3-3-2");
     await_prover(&dev, CIRCUITS);
 }
 
@@ -110,9 +108,9 @@ fn dev_starts_a_prover_with_the_installed_circuit_unless_told_not_to() {
 fn dev_serves_without_its_circuit_and_starts_the_prover_when_that_appears() {
     let machine = Machine::new();
     let dev = Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --circuits late"), None).unwrap();
-    let line = dev.wait_for(PATIENCE, |line| line.starts_with("proofs").then(|| line.to_owned())).unwrap();
+    let line = dev.wait_for(LONG, |line| line.starts_with("proofs").then(|| line.to_owned())).unwrap();
     assert!(line.contains("begin when step-3-3-2 has been compiled into") && line.ends_with("late"), "{line}");
-    dev.wait_for(PATIENCE, |line| line.starts_with("takes payments").then_some(())).unwrap();
+    dev.wait_for(LONG, |line| line.starts_with("takes payments").then_some(())).unwrap();
 
     fs::create_dir(machine.path("late")).unwrap();
     fs::write(machine.path("packed"), PACKED).unwrap();
@@ -124,7 +122,7 @@ fn dev_serves_without_its_circuit_and_starts_the_prover_when_that_appears() {
 fn dev_says_whether_it_is_a_release_build() {
     let machine = Machine::new();
     let dev = Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --json"), None).unwrap();
-    dev.ready::<Value>(PATIENCE).unwrap();
+    dev.ready::<Value>(LONG).unwrap();
     let is_release = Path::new(PROGRAM).parent().unwrap().ends_with("release");
     assert_eq!(dev.errors().contains("this is a development build"), !is_release, "{}", dev.errors());
 }
@@ -140,13 +138,13 @@ fn a_node_still_starts_its_prover_after_an_upgrade_has_replaced_the_program() {
     // The node runs from the deleted file.
     fs::remove_file(&link).unwrap();
     symlink(format!("/proc/{}/fd/{}", std::process::id(), old.as_raw_fd()), &link).unwrap();
-    await_prover(&Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --json"), None).unwrap());
+    await_prover(&Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --json"), None).unwrap(), CIRCUITS);
 }
 
 /// A real proof takes minutes, so we recognise the prover by its refusal of another circuit.
 fn await_prover(dev: &Process, folder: &str) {
     let refusal = format!("{folder}/step-3-3-2.r1cs.br is not the circuit of this version");
-    eventually("the prover's refusal", PATIENCE, || dev.errors().find(&refusal).ok_or_else(|| dev.errors())).unwrap();
+    eventually("the prover's refusal", LONG, || dev.errors().find(&refusal).ok_or_else(|| dev.errors())).unwrap();
 }
 
 #[test]

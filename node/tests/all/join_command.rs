@@ -2,7 +2,7 @@
 
 use crate::bad_input::post;
 use crate::support::join::{BALANCE, HERE, Home, Network, SEED};
-use crate::support::net::{Endpoint, LONG, Process, eventually, smt, turn};
+use crate::support::net::{Endpoint, LONG, LONG_MS, Process, eventually, smt, turn};
 use serde_json::{Value, json};
 use smt_base::durable;
 use smt_genesis::load_account;
@@ -72,8 +72,8 @@ fn a_stranger_joins_with_url_and_hash_and_the_same_follower_asks_for_a_seat() {
 #[test]
 fn a_faucet_behind_a_proxy_keeps_its_limits_across_a_kill_and_says_when_it_is_drained() {
     let _turn = turn();
-    // The limits would end in the middle of the test.
-    while SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs().wrapping_add(60) % 86_400 < 65 {
+    // The limits end at midnight, which must not fall into the test.
+    while SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs().wrapping_add(300) % 86_400 < 305 {
         std::thread::sleep(Duration::from_secs(1));
     }
     let home = Home::new("3", SEED);
@@ -91,7 +91,7 @@ fn a_faucet_behind_a_proxy_keeps_its_limits_across_a_kill_and_says_when_it_is_dr
         joined(command)
     };
     let payee = net.person(shards[2], 0);
-    let wish = json!({ "address": payee.text(), "timeout_ms": 60_000 });
+    let wish = json!({ "address": payee.text(), "timeout_ms": LONG_MS });
     let (mut faucet, line) = start(url);
     assert_eq!(ask(&line, "192.0.2.1", &wish)["result"]["stage"], "credited");
     net.endpoints[0].expect_account(payee, BALANCE + 400, 0);

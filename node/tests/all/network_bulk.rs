@@ -1,6 +1,6 @@
 //! Thousands of payments through one endpoint: results in order, the stream of stages, records, and overload.
 
-use crate::support::net::{self, Endpoint, LONG, Local, Process, eventually, turn, wire};
+use crate::support::net::{self, Endpoint, LONG, LONG_MS, Local, Process, eventually, turn, wire};
 use crate::support::socket::Socket;
 use serde_json::json;
 use smt_api::methods::{GetCounters, GetTransactions, SubmitTransactions as SubmitAll};
@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 fn submit(endpoint: &Endpoint, payments: Vec<HexBytes>, wait: WaitFor) -> Vec<SubmitOutcome> {
-    endpoint.submit_all(payments, wait, 30_000).unwrap()
+    endpoint.submit_all(payments, wait, LONG_MS).unwrap()
 }
 
 fn counters(endpoint: &Endpoint) -> Counters {
@@ -179,7 +179,7 @@ fn stages_are_told_in_chunks_once_each() {
         let (payments, incoming, orphan) = (&payments, &incoming, &orphan);
         scope.spawn(move || {
             start.recv().unwrap();
-            entry.submit(orphan, WaitFor::Received, 5_000).unwrap();
+            entry.submit(orphan, WaitFor::Received, LONG_MS).unwrap();
             let outcomes = submit(entry, payments.iter().map(wire).collect(), WaitFor::Received);
             assert!(outcomes.iter().all(|outcome| outcome.result.is_some()), "{outcomes:?}");
             let outcomes = submit(entry, incoming.iter().map(wire).collect(), WaitFor::Certified);
@@ -215,7 +215,7 @@ fn stages_are_told_in_chunks_once_each() {
         assert_eq!(way(entry, signed.payment.id()), whole);
     }
     let other = net.sign(net.person(here, 0), 7, net.person(here, 1), 2);
-    let used = entry.submit(&other, WaitFor::Final, 5_000).unwrap_err();
+    let used = entry.submit(&other, WaitFor::Final, LONG_MS).unwrap_err();
     assert_eq!(used.kind(), Some(ErrorKind::SeqUsed), "{used}");
     assert!(used.to_string().contains(&payments[7].payment.id().to_string()), "{used}");
     let bad = json!({"topic": "stages", "stages": ["received"]});
@@ -271,7 +271,7 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
                             return;
                         }
                         let call = calls[turn / 1_000 % calls.len()];
-                        let outcomes = match mine.submit_all(call.to_vec(), WaitFor::Received, 30_000) {
+                        let outcomes = match mine.submit_all(call.to_vec(), WaitFor::Received, LONG_MS) {
                             Ok(outcomes) => outcomes,
                             // No room for any of them: the call is refused unread.
                             Err(smt_api::ClientError::Rpc(error)) if error.kind == ErrorKind::Overloaded => {
@@ -360,8 +360,11 @@ fn payments_in_order_outlast_a_process_that_stands_still() {
                     let mut open: Vec<&SignedPayment> = payments.iter().collect();
                     while !open.is_empty() {
                         let part = open.iter().take(100).map(|signed| wire(signed)).collect();
-                        let params =
-                            SubmitTransactions { payments: part, wait: Some(WaitFor::Received), timeout_ms: None };
+                        let params = SubmitTransactions {
+                            payments: part,
+                            wait: Some(WaitFor::Received),
+                            timeout_ms: Some(LONG_MS),
+                        };
                         // The first that is refused, and those after it, are sent again.
                         let (taken, error) = match mine.client.call::<SubmitAll>(&params) {
                             Ok(SubmittedAll { outcomes }) => {
@@ -417,7 +420,7 @@ fn payments_in_order_pass_through_another_shard() {
     let mut socket = Socket::open(entry.client.url());
     for seq in 0..COUNT {
         let payment = wire(&net.sign(&payer, seq, &payee, 1));
-        let params = json!({ "payment": payment, "wait": "final", "timeout_ms": 30_000 });
+        let params = json!({ "payment": payment, "wait": "final", "timeout_ms": LONG_MS });
         socket.send(seq, "smt_submitTransaction", params);
     }
     for _ in 0..COUNT {

@@ -1,6 +1,6 @@
 //! Replicas stop and restart while payments continue.
 
-use crate::support::net::{LONG, Local, Person, Rng, eventually, node};
+use crate::support::net::{LONG, LONG_MS, Local, Person, Rng, eventually, node};
 use smt_api::ErrorKind;
 use smt_api::methods::CallFaucet;
 use smt_api::schema::{Faucet, WaitFor};
@@ -40,7 +40,7 @@ fn any_one_replica_may_stop_and_come_back() {
         let mut in_hand = Vec::new();
         for _ in 0..5 {
             let signed = net.sign(payer, seq, neighbour, 1);
-            entry.submit(&signed, WaitFor::Received, 5_000).unwrap_or_else(|error| panic!("{victim}: {error}"));
+            entry.submit(&signed, WaitFor::Received, LONG_MS).unwrap_or_else(|error| panic!("{victim}: {error}"));
             (seq, paid_near) = (seq + 1, paid_near + 1);
             in_hand.push(signed);
         }
@@ -67,7 +67,7 @@ fn any_one_replica_may_stop_and_come_back() {
         }
         // The faucet answers although one of the shard's replicas, perhaps the one that would pay, is gone.
         for endpoint in net.endpoints.iter().filter(|endpoint| endpoint.node != victim).take(4) {
-            endpoint.faucet(far_payee, None, 20_000);
+            endpoint.faucet(far_payee, None);
         }
         local.resume(victim);
         caught_up(&local, victim);
@@ -124,7 +124,7 @@ fn two_stopped_stall_with_a_retryable_error_until_one_is_back() {
         assert!(refused.retryable(), "{refused}");
     }
     local.resume(first);
-    net.at(left).faucet(&patient, Some(9), 30_000);
+    net.at(left).faucet(&patient, Some(9));
     [hasty, patient].iter().for_each(|person| net.at(left).expect_account(person, 9, 0));
     net.check_final(&signed, &net.at(left).pay(&signed, WaitFor::Final));
     net.at(first).expect_account(payer, net.start_balance - 7, 2);

@@ -92,5 +92,5 @@ fn every_node_shows_every_triangle() {
     assert!(error.contains("smt_getSnapshot"), "{error}");
     let error = ask(&net.endpoints[0], Decimal(1), ShardAddress::ROOT).unwrap_err().to_string();
     assert!(error.contains("no cut of that round"), "{error}");
-    process.stop(Signal::INT, LONG);
+    process.stop(Signal::INT);
 }

@@ -76,7 +76,8 @@ fn wills_run_when_their_connection_breaks_falls_silent_or_loses_its_node() {
     let _turn = turn();
     let home = Home::new("1", SEED);
     let mut network = Network::start_with(&home, |node, command| {
-        command.envs((node.replica.0 == 1).then_some(("SMT_RPC_PING_MS", "500")));
+        // Only the second replica closes a silent connection while the test runs.
+        command.env("SMT_RPC_PING_MS", if node.replica.0 == 1 { "3000" } else { "3600000" });
     });
     let endpoints = network.net().endpoints;
     let at = &endpoints[0];

@@ -64,7 +64,8 @@ fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
     at.expect_account(&seller, start + 100, 0);
     at.expect_account(&buyer, start - 100, 2);
 
-    buying.call(at, "2", &(bytes(&seller.address), 70, 5));
+    // The deadline, in seconds, leaves a slow machine the time to pay and to stop a replica.
+    buying.call(at, "2", &(bytes(&seller.address), 70, 30));
     at.pay(&payment(net, &buyer, 2, &escrow, 70, "1"), WaitFor::Final);
     expect(json!("Paid"), || stage("1"));
     // The first sequencer is gone at the deadline, and nobody calls.

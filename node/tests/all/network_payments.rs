@@ -1,7 +1,9 @@
 //! First steps: start a network and pay, with the typed client, with a raw HTTP request, and across shards.
 
 use crate::bad_input::post;
-use crate::support::net::{self, Endpoint, LONG, Local, Net, Person, Process, Rng, eventually, seed, turn, wire};
+use crate::support::net::{
+    self, Endpoint, LONG, LONG_MS, Local, Net, Person, Process, Rng, eventually, seed, turn, wire,
+};
 use crate::wallet_private::user::User;
 use smt_api::methods::{GetAccountHistory, GetProof};
 use smt_api::schema::{self, Stage, WaitFor};
@@ -31,7 +33,7 @@ fn raw_http(endpoint: &Endpoint, body: &str) -> serde_json::Value {
 fn raw_submit(endpoint: &Endpoint, signed: &SignedPayment, wait: &str) -> serde_json::Value {
     let payment = hex::encode(signed.to_bytes());
     let body = format!(
-        r#"{{"jsonrpc":"2.0","id":"x","method":"smt_submitTransaction","params":{{"payment":"{payment}","wait":"{wait}","timeout_ms":30000}}}}"#
+        r#"{{"jsonrpc":"2.0","id":"x","method":"smt_submitTransaction","params":{{"payment":"{payment}","wait":"{wait}","timeout_ms":{LONG_MS}}}}}"#
     );
     raw_http(endpoint, &body)
 }
@@ -50,10 +52,10 @@ fn payments_reach_their_stages_in_time() {
     // Typed client, inside one shard.
     let signed = net.sign(net.person(shards[0], 0), 1, net.person(shards[0], 1), 11);
     let begin = Instant::now();
-    let submitted = net.endpoints[0].submit(&signed, WaitFor::Final, 30_000).unwrap();
+    let submitted = net.endpoints[0].submit(&signed, WaitFor::Final, LONG_MS).unwrap();
     report("typed client, final", begin.elapsed(), second);
     net.check_final(&signed, &submitted);
-    let submitted = net.endpoints[0].submit(&signed, WaitFor::Snapshotted, 30_000).unwrap();
+    let submitted = net.endpoints[0].submit(&signed, WaitFor::Snapshotted, LONG_MS).unwrap();
     report("typed client, snapshotted", begin.elapsed(), epoch + second);
     assert_eq!(submitted.stage, Stage::Snapshotted);
 
@@ -78,7 +80,7 @@ fn payments_reach_their_stages_in_time() {
             let seq = entry.account(payer).unwrap().next_seq.0;
             let signed = net.sign(payer, seq, payee, 13);
             let begin = Instant::now();
-            let submitted = entry.submit(&signed, WaitFor::Credited, 30_000).unwrap();
+            let submitted = entry.submit(&signed, WaitFor::Credited, LONG_MS).unwrap();
             report(&format!("from shard {from} to shard {to}, credited"), begin.elapsed(), epoch * 2 + second);
             assert_eq!(submitted.stage, Stage::Credited);
         }
@@ -97,7 +99,7 @@ fn a_receipt_verifies_offline_and_no_flipped_bit_does() {
     // A batch of several payments, so that the path has siblings.
     let (payer, payee) = (net.person(shards[1], 0), net.person(shards[2], 0));
     let payments: Vec<SignedPayment> = (0..5).map(|seq| net.sign(payer, seq, payee, 1 + seq)).collect();
-    let outcomes = net.endpoints[0].submit_all(payments.iter().map(wire).collect(), WaitFor::Final, 30_000).unwrap();
+    let outcomes = net.endpoints[0].submit_all(payments.iter().map(wire).collect(), WaitFor::Final, LONG_MS).unwrap();
     for (signed, outcome) in payments.iter().zip(&outcomes) {
         net.check_final(signed, outcome.result.as_ref().unwrap_or_else(|| panic!("{outcome:?}")));
     }
@@ -155,12 +157,12 @@ fn every_endpoint_serves_every_shard() {
             let (payer, payee) = (net.person(*shard, 0), net.person(shards[(place + 1) % 3], 1));
             let signed = net.sign(payer, seqs[place], payee, 5);
             seqs[place] += 1;
-            let submitted = endpoint.submit(&signed, WaitFor::Final, 30_000).unwrap();
+            let submitted = endpoint.submit(&signed, WaitFor::Final, LONG_MS).unwrap();
             let receipt = net.check_final(&signed, &submitted);
             let id = signed.payment.id();
             // The same bytes again, elsewhere: the same payment, the same answer.
             let other = &net.endpoints[(at + 4) % net.endpoints.len()];
-            let again = other.submit(&signed, WaitFor::Final, 30_000).unwrap();
+            let again = other.submit(&signed, WaitFor::Final, LONG_MS).unwrap();
             assert_eq!((again.id, &again.shard), (submitted.id, &submitted.shard));
             net.check_final(&signed, &again);
             assert_eq!(net.verify(&receipt).unwrap().id(), id);
@@ -176,7 +178,7 @@ fn every_endpoint_serves_every_shard() {
             // The faucet pays an account of this shard that nobody has heard of.
             let newcomer = Person::in_shard(&mut rng, *shard);
             assert_eq!(endpoint.account(&newcomer).unwrap_err().kind(), Some(smt_api::ErrorKind::UnknownAccount));
-            let given = endpoint.faucet(&newcomer, Some(777), 30_000);
+            let given = endpoint.faucet(&newcomer, Some(777));
             assert!(net::is_final(given.stage), "{given:?}");
             endpoint.expect_account(&newcomer, 777, 0);
         }
@@ -232,7 +234,7 @@ fn many_ask_one_faucet_at_once() {
     std::thread::scope(|scope| {
         for (place, person) in people.iter().enumerate() {
             let endpoint = &net.endpoints[place % 3];
-            scope.spawn(move || endpoint.faucet(person, None, 30_000));
+            scope.spawn(move || endpoint.faucet(person, None));
         }
     });
     for person in &people {
@@ -249,7 +251,7 @@ fn the_binary_takes_payments_within_seconds() {
     let net = Process::net(&line);
     let shards = net.shards();
     let signed = net.sign(net.person(shards[0], 0), 0, net.person(shards[0], 1), 1);
-    net.endpoints[0].submit(&signed, WaitFor::Certified, 30_000).unwrap();
+    net.endpoints[0].submit(&signed, WaitFor::Certified, LONG_MS).unwrap();
     report("process start to first certified payment", process.started.elapsed(), Duration::from_secs(5));
     println!("process start to printed keys and URLs: {:.0} ms", printed.as_secs_f64() * 1e3);
     assert_eq!(line["resumed"], false);
@@ -269,6 +271,7 @@ fn the_binary_takes_payments_within_seconds() {
     let begin = Instant::now();
     user.done(&format!("send KEY --to {} --amount 1234 --wait final", net.people[6].text()));
     report("wallet as a process, final", begin.elapsed(), Duration::from_secs(1));
-    let took = process.stop(Signal::INT, Duration::from_secs(10));
+    let took = process.stop(Signal::INT);
+    assert!(took <= Duration::from_secs(10), "a graceful stop took {took:?}");
     report("graceful stop", took, Duration::from_secs(5));
 }

@@ -72,7 +72,7 @@ fn payments_go_on_through_kill_restart_and_stop() {
 
     for (signal, node) in [(Signal::TERM, first), (Signal::INT, second), (Signal::TERM, third)] {
         let process = &mut network.running.get_mut(&node).unwrap().process;
-        let took = process.stop(signal, STOP * 3);
+        let took = process.stop(signal);
         assert!(took <= STOP, "a graceful stop took {took:?}");
         println!("{signal:?} to {node}: stopped in {} ms", took.as_millis());
     }
@@ -191,7 +191,7 @@ fn files_that_do_not_go_together_are_refused() {
     // A state directory belongs to one replica of one network.
     let mut process = Process::spawn(home.listed(first));
     process.ready();
-    process.stop(Signal::TERM, STOP * 3);
+    process.stop(Signal::TERM);
     refused(run_with(&genesis, &network, &home.keys(second), &state), &["belongs to"]);
     let [genesis, network] = ["net/genesis.bin", "net/network.toml"].map(|name| third.path(name));
     refused(run_with(&genesis, &network, &third.keys(first), &state), &["belongs to"]);

@@ -1,6 +1,6 @@
 //! `smt-node object build` and `object dev` with real builds. The programs do without the SDK, so that each compiles in a fraction of a second.
 
-use crate::support::net::PROGRAM;
+use crate::support::net::{LONG, PROGRAM};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -154,7 +154,7 @@ fn object_dev_follows_a_path_dependency_and_its_network_ends_with_its_parent() {
     let until = |what: &str, holds: &mut dyn FnMut() -> bool| {
         let started = Instant::now();
         while !holds() {
-            assert!(started.elapsed() < Duration::from_secs(120), "{what}: {:?}", fs::read_to_string(top.join("log")));
+            assert!(started.elapsed() < LONG, "{what}: {:?}", fs::read_to_string(top.join("log")));
             std::thread::sleep(Duration::from_millis(50));
         }
     };

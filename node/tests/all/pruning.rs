@@ -2,7 +2,7 @@
 //! at any moment leaves a valid store.
 
 use crate::support::join::{BALANCE, Home, Network, Running, SEED, pay};
-use crate::support::net::{Endpoint, LONG, Rng, eventually, seed, smt, text, turn};
+use crate::support::net::{Endpoint, LONG, LONG_MS, Rng, eventually, seed, smt, text, turn};
 use smt_api::client::ClientError;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{GetAccountHistory, GetProof};
@@ -96,7 +96,7 @@ fn what_is_gone_is_said_to_be_and_the_rest_answers_as_before() {
     at.expect_account(&alice, BALANCE - 20, 4);
     at.client.call::<GetProof>(&ByAddress { address: alice.text() }).unwrap();
     at.snapshot(ShardAddress::ROOT, Some(1)).unwrap();
-    let again = at.submit(&old[0], WaitFor::Final, 5_000);
+    let again = at.submit(&old[0], WaitFor::Final, LONG_MS);
     assert!(gone(again) >= kept, "nobody may conclude that it was not paid");
     let new = net.sign(&alice, 4, &bob, 5);
     net.check_final(&new, &at.pay(&new, WaitFor::Final));

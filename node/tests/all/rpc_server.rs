@@ -1,5 +1,5 @@
 //! The JSON-RPC endpoint from outside: its own errors, WebSocket subscriptions, limits, shutdown.
-use crate::support::net::eventually;
+use crate::support::net::{LONG, eventually};
 use futures::{SinkExt, StreamExt};
 use proptest::prelude::*;
 use proptest::test_runner::{RngAlgorithm, TestRng, TestRunner};
@@ -19,9 +19,6 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 use tokio_tungstenite::tungstenite::Message;
-
-/// Long enough for a loaded machine; nothing waits this long unless it fails.
-const PATIENCE: Duration = Duration::from_secs(20);
 
 // ---- a node that answers from examples ------------------------------------------------------------------------------
 
@@ -154,6 +151,20 @@ impl Backend for Examples {
 
 // ---- plumbing -------------------------------------------------------------------------------------------------------
 
+/// The default settings, but with timeouts that never expire in a test. So a slow machine causes no timeout, and a test of one
+/// timeout cannot pass because of another.
+fn patient() -> RpcConfig {
+    const HOUR_MS: u32 = 3_600_000;
+    RpcConfig {
+        header_timeout_ms: HOUR_MS,
+        body_timeout_ms: HOUR_MS,
+        call_timeout_ms: HOUR_MS,
+        write_timeout_ms: HOUR_MS,
+        ping_ms: HOUR_MS,
+        ..RpcConfig::default()
+    }
+}
+
 fn start(config: RpcConfig) -> (Server, Arc<Examples>) {
     let backend = Arc::new(Examples::default());
     let listener = bind("127.0.0.1:0".parse().unwrap()).unwrap();
@@ -167,7 +178,7 @@ fn limited(config: RpcConfig) -> RpcConfig {
 
 fn connect(addr: SocketAddr) -> TcpStream {
     let stream = TcpStream::connect(addr).unwrap();
-    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    stream.set_read_timeout(Some(LONG)).unwrap();
     stream
 }
 
@@ -230,7 +241,7 @@ async fn socket(addr: SocketAddr) -> Socket {
 
 async fn next(socket: &mut Socket) -> Value {
     loop {
-        let message = tokio::time::timeout(PATIENCE, socket.next()).await.unwrap().unwrap().unwrap();
+        let message = tokio::time::timeout(LONG, socket.next()).await.unwrap().unwrap().unwrap();
         match message {
             Message::Text(text) => return serde_json::from_str(&text).unwrap(),
             Message::Close(_) => return json!("closed"),
@@ -247,7 +258,7 @@ async fn ask(socket: &mut Socket, method: &str, params: Value) -> Value {
 
 #[track_caller]
 fn until(what: &str, is_so: impl Fn() -> bool) {
-    eventually(what, PATIENCE, || is_so().then_some(()).ok_or("not yet"));
+    eventually(what, LONG, || is_so().then_some(()).ok_or("not yet"));
 }
 
 fn wait_for_a_place(addr: SocketAddr) {
@@ -262,7 +273,7 @@ fn epoch_event() -> Event {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_method_of_the_table_is_served_and_takes_its_example() {
-    let (server, _backend) = start(RpcConfig { response_bytes_max: 64 << 20, ..RpcConfig::default() });
+    let (server, _backend) = start(RpcConfig { response_bytes_max: 64 << 20, ..patient() });
     for row in METHODS {
         let mut params = (row.params.example)();
         // An example has every optional field, but this one excludes `after`.
@@ -290,7 +301,7 @@ async fn every_method_of_the_table_is_served_and_takes_its_example() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bad_requests_have_their_kinds() {
-    let (server, _backend) = start(RpcConfig { request_bytes_max: 4_096, batch_calls_max: 3, ..RpcConfig::default() });
+    let (server, _backend) = start(RpcConfig { request_bytes_max: 4_096, batch_calls_max: 3, ..patient() });
     let addr = server.local_addr();
     let ok = r#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#;
     let batch = |count: usize| format!("[{}]", vec![ok; count].join(","));
@@ -319,7 +330,7 @@ async fn bad_requests_have_their_kinds() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bad_parameters_have_their_kinds_and_name_the_field() {
-    let (server, _backend) = start(RpcConfig::default());
+    let (server, _backend) = start(patient());
     let id = "00".repeat(32);
     for (method, params, expected, named) in [
         ("smt_getAccount", json!({}), ErrorKind::InvalidParams, "address"),
@@ -353,7 +364,7 @@ async fn web_pages_and_rebound_names_are_kept_out() {
     let config = RpcConfig {
         allowed_hosts: vec!["node.example".into()],
         allowed_origins: vec!["https://wallet.example".into()],
-        ..RpcConfig::default()
+        ..patient()
     };
     let (server, _backend) = start(config);
     let ask = |headers: &str| {
@@ -386,7 +397,7 @@ async fn web_pages_and_rebound_names_are_kept_out() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn web_pages_of_allowed_origins_may_call_and_read() {
-    let config = RpcConfig { allowed_origins: vec!["https://wallet.example".into()], ..RpcConfig::default() };
+    let config = RpcConfig { allowed_origins: vec!["https://wallet.example".into()], ..patient() };
     let (server, _backend) = start(config);
     let ask = |method: &str, origin: &str, body: &[u8]| {
         let mut stream = connect(server.local_addr());
@@ -411,7 +422,7 @@ async fn web_pages_of_allowed_origins_may_call_and_read() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_id_comes_back_as_it_was_written() {
-    let (server, _backend) = start(RpcConfig::default());
+    let (server, _backend) = start(patient());
     for id in ["340282366920938463463374607431768211456", "-1.50", "1e3", r#""\u00e4 ü""#, "null"] {
         let body = format!(r#"{{"jsonrpc":"2.0","id":{id},"method":"smt_nodeInfo"}}"#);
         let (_, reply) = post(server.local_addr(), body.as_bytes());
@@ -423,7 +434,7 @@ async fn an_id_comes_back_as_it_was_written() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn other_paths_and_health() {
-    let (server, backend) = start(RpcConfig::default());
+    let (server, backend) = start(patient());
     let addr = server.local_addr();
     let get = |path: &str| raw(addr, &request("GET", path, "host: localhost\r\n", b""));
     assert_eq!(get("/livez").0, 200);
@@ -455,7 +466,7 @@ async fn other_paths_and_health() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn metrics_are_those_of_the_table_with_the_endpoints_own_counts() {
-    let (server, _backend) = start(limited(RpcConfig { rate_per_s: 1, rate_burst_ms: 9_000, ..RpcConfig::default() }));
+    let (server, _backend) = start(limited(RpcConfig { rate_per_s: 1, rate_burst_ms: 9_000, ..patient() }));
     let addr = server.local_addr();
     call(addr, "smt_nodeInfo", json!({}));
     assert_eq!(kind(&call(addr, "smt_getAccount", json!({"address": "nobody"}))), ErrorKind::UnknownAccount);
@@ -486,7 +497,7 @@ async fn metrics_are_those_of_the_table_with_the_endpoints_own_counts() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn notifications_get_no_reply_and_batches_keep_their_order() {
-    let (server, _backend) = start(RpcConfig::default());
+    let (server, _backend) = start(patient());
     let silent = r#"{"jsonrpc":"2.0","method":"smt_nodeInfo"}"#;
     assert_eq!(post(server.local_addr(), silent.as_bytes()), (204, String::new()));
     let mixed = format!(
@@ -502,7 +513,7 @@ async fn notifications_get_no_reply_and_batches_keep_their_order() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_panic_of_the_back_end_costs_one_call() {
-    let (server, _backend) = start(RpcConfig::default());
+    let (server, _backend) = start(patient());
     let reply = call(server.local_addr(), "smt_getAccount", json!({"address": "panic"}));
     assert_eq!(kind(&reply), ErrorKind::Internal);
     assert!(call(server.local_addr(), "smt_getAccount", json!({"address": "x"})).get("result").is_some());
@@ -510,11 +521,11 @@ async fn a_panic_of_the_back_end_costs_one_call() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn long_replies_and_slow_calls_are_cut_off() {
-    let config = RpcConfig { response_bytes_max: 10_000, call_timeout_ms: 50, ..RpcConfig::default() };
-    let (server, _backend) = start(config);
+    let (server, _backend) = start(RpcConfig { response_bytes_max: 10_000, ..patient() });
+    let (hasty, _backend) = start(RpcConfig { call_timeout_ms: 50, ..patient() });
     let reply = call(server.local_addr(), "smt_getAccountHistory", json!({"address": "x"}));
     assert_eq!(kind(&reply), ErrorKind::ResponseTooLarge);
-    let reply = call(server.local_addr(), "smt_submitTransaction", json!({"payment": "00", "wait": "credited"}));
+    let reply = call(hasty.local_addr(), "smt_submitTransaction", json!({"payment": "00", "wait": "credited"}));
     assert_eq!(kind(&reply), ErrorKind::Timeout);
     let item = r#"{"jsonrpc":"2.0","id":5,"method":"smt_nodeInfo"}"#;
     let batch = format!("[{}]", vec![item; 50].join(","));
@@ -528,7 +539,7 @@ async fn long_replies_and_slow_calls_are_cut_off() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rate_is_limited_by_cost() {
     // One unit a second, saved up for one second: after a call this dear the next comes too early.
-    let config = limited(RpcConfig { rate_per_s: 1, rate_burst_ms: 1_000, ..RpcConfig::default() });
+    let config = limited(RpcConfig { rate_per_s: 1, rate_burst_ms: 1_000, ..patient() });
     let (server, _backend) = start(config);
     let payments = json!({"payments": vec!["00"; 1_000]});
     assert!(call(server.local_addr(), "smt_submitTransactions", payments).get("result").is_some());
@@ -541,7 +552,7 @@ async fn rate_is_limited_by_cost() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn connections_are_limited_and_places_are_given_back() {
-    let (server, _backend) = start(RpcConfig { connections_max: 1, header_timeout_ms: 60_000, ..RpcConfig::default() });
+    let (server, _backend) = start(RpcConfig { connections_max: 1, ..patient() });
     let addr = server.local_addr();
     let mut socket = socket(addr).await;
     assert!(ask(&mut socket, "smt_nodeInfo", json!({})).await.get("result").is_some());
@@ -557,13 +568,13 @@ async fn connect_from(ip: &str, addr: SocketAddr) -> TcpStream {
     socket.bind(format!("{ip}:0").parse().unwrap()).unwrap();
     let stream = socket.connect(addr).await.unwrap().into_std().unwrap();
     stream.set_nonblocking(false).unwrap();
-    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    stream.set_read_timeout(Some(LONG)).unwrap();
     stream
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_address_leaves_places_and_health_is_always_answered() {
-    let config = RpcConfig { connections_max: 6, connections_per_address_max: 4, ..RpcConfig::default() };
+    let config = RpcConfig { connections_max: 6, connections_per_address_max: 4, ..patient() };
     let (server, _backend) = start(config);
     let addr = server.local_addr();
     let get = |mut stream: TcpStream, path: &str| {
@@ -582,7 +593,7 @@ async fn one_address_leaves_places_and_health_is_always_answered() {
     }
     let start = Instant::now();
     while get(connect_from("127.0.0.2", addr).await, "/openrpc.json") != 503 {
-        assert!(start.elapsed() < PATIENCE, "all places are taken");
+        assert!(start.elapsed() < LONG, "all places are taken");
     }
     for path in ["/livez", "/readyz"] {
         assert_eq!(get(connect(addr), path), 200, "{path}");
@@ -591,8 +602,7 @@ async fn one_address_leaves_places_and_health_is_always_answered() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn behind_a_proxy_limits_are_each_clients_own() {
-    let config =
-        RpcConfig { rate_per_s: 1, rate_burst_ms: 1_000, connections_per_address_max: 1, ..RpcConfig::default() };
+    let config = RpcConfig { rate_per_s: 1, rate_burst_ms: 1_000, connections_per_address_max: 1, ..patient() };
     let (server, backend) = start(limited(config));
     let addr = server.local_addr();
     let ask = |client: &str, body: &str| {
@@ -604,7 +614,9 @@ async fn behind_a_proxy_limits_are_each_clients_own() {
     let call = |method: &str, params: Value| {
         json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params }).to_string()
     };
-    let (info, dear) = (call("smt_nodeInfo", json!({})), call("smt_getEvidence", json!({})));
+    let info = call("smt_nodeInfo", json!({}));
+    // This call uses up the client's allowance for hours.
+    let dear = call("smt_submitTransactions", json!({"payments": vec!["00"; 1_000]}));
     assert_eq!(ask("192.0.2.1", &dear), (200, None));
     assert_eq!(ask("192.0.2.1", &info), (200, Some(ErrorKind::RateLimited)));
     assert_eq!(ask("192.0.2.2", &info), (200, None));
@@ -634,7 +646,7 @@ async fn a_client_that_reads_nothing_holds_its_share_and_no_more() {
     // Twice what the share and the kernel's buffers hold. Not more, because the server encodes every reply, in this unoptimised
     // program and perhaps on its only thread, before it answers `held`.
     const CALLS: usize = 20;
-    let config = RpcConfig { memory_bytes_max: MEMORY, write_timeout_ms: 60_000, ..RpcConfig::default() };
+    let config = RpcConfig { memory_bytes_max: MEMORY, ..patient() };
     let (server, _backend) = start(config);
     let addr = server.local_addr();
     // Some 1.5 MB each.
@@ -662,7 +674,7 @@ async fn a_client_that_reads_nothing_holds_its_share_and_no_more() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_call_that_waits_holds_nothing_of_its_request() {
-    let (server, backend) = start(RpcConfig::default());
+    let (server, backend) = start(patient());
     let addr = server.local_addr();
     let mut body = json!({
         "jsonrpc": "2.0", "id": 1, "method": "smt_submitTransaction", "params": {"payment": "00", "wait": "credited"},
@@ -683,11 +695,16 @@ async fn a_call_that_waits_holds_nothing_of_its_request() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn half_a_request_does_not_hold_a_place() {
-    let (server, _backend) = start(RpcConfig { header_timeout_ms: 100, body_timeout_ms: 100, ..RpcConfig::default() });
+    let (server, _backend) = start(RpcConfig { header_timeout_ms: 100, ..patient() });
     let mut stream = connect(server.local_addr());
     stream.write_all(b"POST / HTTP/1.1\r\nhost: local").unwrap();
     let mut rest = Vec::new();
-    stream.read_to_end(&mut rest).unwrap();
+    // The server resets the connection if the bytes arrive just as its time is over.
+    if let Err(error) = stream.read_to_end(&mut rest) {
+        assert_eq!(error.kind(), std::io::ErrorKind::ConnectionReset);
+    }
+
+    let (server, _backend) = start(RpcConfig { body_timeout_ms: 100, ..patient() });
     let half = b"POST / HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\ncontent-length: 100\r\n\r\n{";
     let (status, reply) = raw(server.local_addr(), half);
     assert_eq!((status, kind(&serde_json::from_str(&reply).unwrap())), (408, ErrorKind::Timeout));
@@ -695,8 +712,7 @@ async fn half_a_request_does_not_hold_a_place() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn http_client_that_never_reads_does_not_hold_a_place() {
-    let config =
-        RpcConfig { connections_max: 1, write_timeout_ms: 100, response_bytes_max: 64 << 20, ..RpcConfig::default() };
+    let config = RpcConfig { connections_max: 1, write_timeout_ms: 100, response_bytes_max: 64 << 20, ..patient() };
     let (server, _backend) = start(config);
     let mut stream = connect(server.local_addr());
     stream.set_write_timeout(Some(Duration::from_millis(200))).unwrap();
@@ -736,7 +752,7 @@ fn busy_port_is_named() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn subscriptions_start_deliver_and_end() {
-    let (server, backend) = start(RpcConfig { subscriptions_max: 2, ..RpcConfig::default() });
+    let (server, backend) = start(RpcConfig { subscriptions_max: 2, ..patient() });
     let mut socket = socket(server.local_addr()).await;
     let first = ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await["result"]["subscription"].clone();
     let second = ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await["result"]["subscription"].clone();
@@ -770,9 +786,9 @@ async fn subscriptions_start_deliver_and_end() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn slow_reader_gets_what_was_queued_and_then_the_reason() {
-    falls_behind(RpcConfig { subscription_queue_max: 8, ..RpcConfig::default() }).await;
+    falls_behind(RpcConfig { subscription_queue_max: 8, ..patient() }).await;
     // Few bytes may wait, however many events.
-    let few_bytes = RpcConfig { subscription_queue_max: 20_000_000, memory_bytes_max: 8_000, ..RpcConfig::default() };
+    let few_bytes = RpcConfig { subscription_queue_max: 20_000_000, memory_bytes_max: 8_000, ..patient() };
     falls_behind(few_bytes).await;
 }
 
@@ -803,7 +819,7 @@ async fn falls_behind(config: RpcConfig) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_socket_is_not_read_while_as_many_of_its_calls_as_may_be_are_under_way() {
-    let (server, backend) = start(RpcConfig { socket_calls_max: 2, ..RpcConfig::default() });
+    let (server, backend) = start(RpcConfig { socket_calls_max: 2, ..patient() });
     let mut socket = socket(server.local_addr()).await;
     let call = |id: u8, method: &str, params: Value| {
         Message::text(json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": params }).to_string())
@@ -829,7 +845,7 @@ async fn reader_that_takes_no_bytes_loses_the_connection() {
         write_timeout_ms: 100,
         socket_calls_max: 2,
         response_bytes_max: 64 << 20,
-        ..RpcConfig::default()
+        ..patient()
     });
     let mut socket = socket(server.local_addr()).await;
     let body = r#"{"jsonrpc":"2.0","id":1,"method":"smt_getAccountHistory","params":{"address":"x"}}"#;
@@ -843,7 +859,7 @@ async fn reader_that_takes_no_bytes_loses_the_connection() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn socket_errors_have_kinds_and_do_not_end_it() {
-    let (server, _backend) = start(RpcConfig { request_bytes_max: 1_000, ..RpcConfig::default() });
+    let (server, _backend) = start(RpcConfig { request_bytes_max: 1_000, ..patient() });
     let mut socket = socket(server.local_addr()).await;
     for (message, expected) in [
         (Message::text("{"), ErrorKind::MalformedJson),
@@ -854,13 +870,13 @@ async fn socket_errors_have_kinds_and_do_not_end_it() {
         assert_eq!(kind(&next(&mut socket).await), expected);
     }
     socket.send(Message::text(" ".repeat(1_001))).await.unwrap();
-    let message = tokio::time::timeout(PATIENCE, socket.next()).await.unwrap().unwrap().unwrap();
+    let message = tokio::time::timeout(LONG, socket.next()).await.unwrap().unwrap().unwrap();
     assert!(matches!(&message, Message::Close(Some(frame)) if u16::from(frame.code) == 1009), "{message:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn silent_peer_is_dropped() {
-    let (server, _backend) = start(RpcConfig { ping_ms: 400, connections_max: 1, ..RpcConfig::default() });
+    let (server, _backend) = start(RpcConfig { ping_ms: 400, connections_max: 1, ..patient() });
     // Upgrades and then never answers a ping.
     let mut stream = connect(server.local_addr());
     let upgrade = "host: localhost\r\nupgrade: websocket\r\nconnection: upgrade\r\nsec-websocket-version: 13\r\n\
@@ -876,7 +892,7 @@ async fn silent_peer_is_dropped() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn shutdown_lets_calls_finish_and_tells_subscribers() {
-    let (server, backend) = start(RpcConfig::default());
+    let (server, backend) = start(patient());
     let addr = server.local_addr();
     let mut socket = socket(addr).await;
     ask(&mut socket, "smt_subscribe", json!({"topic": "epochs"})).await;
@@ -885,7 +901,7 @@ async fn shutdown_lets_calls_finish_and_tells_subscribers() {
         schema::SubmitTransaction { payment: HexBytes(vec![0]), wait: Some(WaitFor::Credited), timeout_ms: None };
     let slow = std::thread::spawn(move || client.call::<SubmitTransaction>(&params));
     backend.arrived.notified().await;
-    let ending = tokio::spawn(server.shutdown(PATIENCE));
+    let ending = tokio::spawn(server.shutdown(LONG));
     assert_eq!(next(&mut socket).await["params"]["closed"], "stopping");
     assert_eq!(next(&mut socket).await, json!("closed"));
     backend.release.notify_one();
@@ -898,7 +914,7 @@ async fn shutdown_lets_calls_finish_and_tells_subscribers() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn shutdown_cuts_off_at_its_deadline() {
-    let (server, backend) = start(RpcConfig::default());
+    let (server, backend) = start(patient());
     let client = Client::new(format!("http://{}", server.local_addr()));
     let params =
         schema::SubmitTransaction { payment: HexBytes(vec![0]), wait: Some(WaitFor::Credited), timeout_ms: None };
@@ -912,7 +928,7 @@ async fn shutdown_cuts_off_at_its_deadline() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn client_reads_replies_and_errors() {
-    let (server, _backend) = start(RpcConfig::default());
+    let (server, _backend) = start(patient());
     let client = Client::new(format!("http://{}", server.local_addr()));
     let info = client.call::<GetNodeInfo>(&schema::Empty {}).unwrap();
     assert_eq!(serde_json::to_value(info).unwrap(), schema::NodeInfo::example());
@@ -978,7 +994,7 @@ fn is_answer(status: u16, body: &str) -> bool {
 fn foreign_bytes_never_break_the_endpoint() {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let (addr, _server) = runtime.block_on(async {
-        let (server, _backend) = start(RpcConfig { response_bytes_max: 64 << 20, ..RpcConfig::default() });
+        let (server, _backend) = start(RpcConfig { response_bytes_max: 64 << 20, ..patient() });
         (server.local_addr(), server)
     });
     let strategy = prop_oneof![

@@ -29,7 +29,7 @@ const JOIN: &str = include_str!("../../../docs/operate/join.md");
 const SCREEN: usize = 45;
 
 /// For one command, which may have to compile the SDK's libraries on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(300);
+const PATIENCE: Duration = LONG.saturating_mul(5);
 
 /// Somebody's shell. It ends with all that it has started when its input is closed.
 struct Person {

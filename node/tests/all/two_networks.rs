@@ -1,6 +1,6 @@
 //! Two development networks side by side, and the other features of `smt-node dev`.
 
-use crate::support::net::{PROGRAM, Process, turn};
+use crate::support::net::{LONG, LONG_MS, PROGRAM, Process, turn};
 use smt_api::schema::WaitFor;
 use smt_harness::Signal;
 use std::collections::BTreeSet;
@@ -55,10 +55,10 @@ fn two_networks_run_side_by_side() {
     let (a, b) = (Process::net(&one), Process::net(&two));
     let shard = a.shards()[0];
     let signed = a.sign(a.person(shard, 1), 0, a.person(shard, 0), 5);
-    let error = b.endpoints[0].submit(&signed, WaitFor::Final, 2_000).unwrap_err();
+    let error = b.endpoints[0].submit(&signed, WaitFor::Final, LONG_MS).unwrap_err();
     assert_eq!(error.kind(), Some(smt_api::ErrorKind::WrongNetwork), "{error}");
     for process in [&mut first, &mut second] {
-        let took = process.stop(Signal::INT, STOP * 3);
+        let took = process.stop(Signal::INT);
         println!("stopped in {} ms", took.as_millis());
         assert!(took <= STOP, "a graceful stop took {took:?}");
     }
@@ -76,11 +76,11 @@ fn a_state_directory_belongs_to_one_process_and_one_shape() {
     let pid = first.pid().to_string();
     let mut second = Process::on(&state, &[], |_| {});
     second.refused(&[shown, &format!("is in use by process {pid}")]);
-    assert_eq!(second.ended(STOP).0.code(), Some(1));
+    assert_eq!(second.ended(LONG).0.code(), Some(1));
     // Neither may a second process throw away what the first one uses.
     Process::on(&state, &["--fresh"], |_| {}).refused(&[shown, &pid]);
     takes_a_payment(&line, 1);
-    first.stop(Signal::INT, STOP * 3);
+    first.stop(Signal::INT);
     // Another shape: both are named.
     let mut other = Process::on(&state, &["--shards", "1"], |_| {});
     other.refused(&[shown, "3 shards", "1 shard ×", "--fresh"]);
@@ -91,14 +91,14 @@ fn a_state_directory_belongs_to_one_process_and_one_shape() {
     let line = again.ready();
     assert_eq!(line["resumed"], true);
     takes_a_payment(&line, 2);
-    again.stop(Signal::INT, STOP * 3);
+    again.stop(Signal::INT);
     // --fresh begins anew, also in another shape.
     let mut fresh = Process::on(&state, &["--fresh", "--shards", "1"], |_| {});
     let line = fresh.ready();
     assert_eq!(line["resumed"], false);
     assert_eq!(line["rpc"].as_array().unwrap().len(), 3);
     takes_a_payment(&line, 0);
-    fresh.stop(Signal::INT, STOP * 3);
+    fresh.stop(Signal::INT);
     // A directory with something else in it is left alone.
     let foreign = home.path().join("foreign");
     std::fs::create_dir(&foreign).unwrap();
@@ -120,7 +120,7 @@ fn larger_shapes_take_payments_and_fold_one_cut() {
         let up = process.started.elapsed();
         let took = takes_a_payment(&line, 0);
         Process::net(&line).check_hierarchy();
-        let stopped = process.stop(Signal::INT, STOP * 3);
+        let stopped = process.stop(Signal::INT);
         println!(
             "{shards} shards × {replicas} replicas: ready after {} ms, a payment across them final in {} ms, stopped in {} ms",
             up.as_millis(),

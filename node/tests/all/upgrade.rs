@@ -67,7 +67,8 @@ fn upgrade(root: &Path, network: &mut Network) -> Vec<Duration> {
     let path = format!("{}:{}", below(root, "/usr/local/bin"), std::env::var("PATH").unwrap());
     // The commands wait for a replica without a limit.
     let mut shell = Command::new("timeout");
-    shell.args(["180", "bash", "-ec", &format!("{SYSTEMCTL}\n{commands}")]).env("PATH", path).current_dir(archive);
+    shell.arg((5 * LONG).as_secs().to_string());
+    shell.args(["bash", "-ec", &format!("{SYSTEMCTL}\n{commands}")]).env("PATH", path).current_dir(archive);
     let mut shell = shell.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
     let mut done = shell.stdin.take().unwrap();
     let nodes: Vec<NodeId> = network.running.keys().copied().collect();
@@ -91,7 +92,7 @@ fn upgrade(root: &Path, network: &mut Network) -> Vec<Duration> {
         let running = network.running.get_mut(&nodes[index]).unwrap();
         probe::check_blames_nobody(&running.rpc).unwrap();
         last = Some((index, Instant::now()));
-        running.process.stop(Signal::TERM, LONG);
+        running.process.stop(Signal::TERM);
         *running = Running::start(unit(root, nodes[index]));
         writeln!(done).unwrap();
     }

@@ -1,6 +1,7 @@
 //! Payments despite faults: whatever the endpoint does, the wallet never signs two payments with one seq, and reports a
 //! payment as paid only with a receipt.
 
+use crate::support::net::LONG;
 use crate::support::paynode::{Fault, PayNode, payer};
 use proptest::prelude::*;
 use smt_api::schema::Stage;
@@ -16,8 +17,6 @@ use std::time::Duration;
 
 /// One try, no waiting.
 const ONCE: Duration = Duration::ZERO;
-/// Tries until it works.
-const LONG: Duration = Duration::from_secs(20);
 
 fn request(amount: u64) -> Request {
     Request::new(Address([9; 32]), Amount(amount), b"hi".to_vec())

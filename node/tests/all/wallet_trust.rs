@@ -1,5 +1,6 @@
 //! The wallet with a lying endpoint: it never pays twice and never reports an unpaid payment as paid.
 
+use crate::support::net::LONG;
 use crate::support::paynode::{PayNode, payer};
 use crate::wallet_send::run;
 use serde_json::json;
@@ -244,7 +245,7 @@ fn equal_payments_at_once_are_as_many_payments() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     drop(Network::contact(dir.path(), &node, None).unwrap());
     let paid: Vec<Sent> = std::thread::scope(|scope| {
-        let pay = || run(dir.path(), &node, &request(5), Progress::Final, Duration::from_secs(20)).unwrap();
+        let pay = || run(dir.path(), &node, &request(5), Progress::Final, LONG).unwrap();
         let commands: Vec<_> = (0..10).map(|_| scope.spawn(pay)).collect();
         commands.into_iter().map(|command| command.join().unwrap()).collect()
     });

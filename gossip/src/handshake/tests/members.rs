@@ -96,7 +96,7 @@ async fn a_dialled_peer_that_is_no_member_does_not_count_as_connected() {
     b.handle.add_peer(other.entry());
     other.connect(&b).await;
     for _ in 0..20 {
-        let asked = b.handle.request(other.id(), Bytes::new(), Duration::from_secs(5)).await;
+        let asked = b.handle.request(other.id(), Bytes::new(), LIMIT).await;
         assert!(matches!(asked, Err(RequestError::NotConnected)), "{asked:?}");
         assert!(b.handle.connected().is_empty());
         tokio::time::sleep(Duration::from_millis(20)).await;
@@ -108,7 +108,8 @@ async fn a_dialled_peer_that_is_no_member_does_not_count_as_connected() {
 #[tokio::test]
 async fn new_addresses_do_not_shorten_the_wait_of_a_peer_that_fails() {
     let mut slow = config(1, &[]);
-    slow.limits.backoff_min = Duration::from_secs(4);
+    slow.limits.backoff_min = NEVER;
+    slow.limits.backoff_max = NEVER;
     let a = start(slow).await;
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let addr = |port: u16| -> Multiaddr { format!("/ip4/127.0.0.1/tcp/{port}").parse().unwrap() };

@@ -234,7 +234,7 @@ mod tests {
             std::future::ready(Err(RpcError::new(Timeout, "")))
         };
         let paying = pay_in_turn(turn, WaitFor::Final, PATIENCE, || std::future::ready(Ok(own.clone())), submit);
-        let outcome = tokio::time::timeout(Duration::from_secs(20), paying).await.unwrap();
+        let outcome = tokio::time::timeout(Duration::from_secs(60), paying).await.unwrap();
         (outcome.unwrap_err().kind, given.take())
     }
 

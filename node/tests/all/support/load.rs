@@ -1,7 +1,7 @@
 //! Clients that pay all the time and remember the answers across crashes of the network.
 
 use super::dropsync::Disk;
-use super::net::{Endpoint, LONG, Net, Person, Process, Rng, eventually, is_final, wire};
+use super::net::{ATTEMPT_MS, Endpoint, LONG, Net, Person, Process, Rng, eventually, is_final, wire};
 use smt_api::schema::WaitFor;
 use smt_harness::Signal;
 use smt_types::{PaymentId, Seq, SignedPayment};
@@ -75,13 +75,13 @@ impl Payer {
 
 /// Sends everything open of a payer once more, in seq order, and notes what became final. Answers how many did, or the
 /// first answer that no honest network gives.
-fn send_open(net: &Net, payer: &mut Payer, entry: &Endpoint, timeout_ms: u32) -> Result<usize, String> {
+fn send_open(net: &Net, payer: &mut Payer, entry: &Endpoint) -> Result<usize, String> {
     let open: Vec<usize> = payer.open().collect();
     if open.is_empty() {
         return Ok(0);
     }
     let payments = open.iter().map(|place| wire(&payer.sent[*place].signed)).collect();
-    let outcomes = match entry.submit_all(payments, WaitFor::Final, timeout_ms) {
+    let outcomes = match entry.submit_all(payments, WaitFor::Final, ATTEMPT_MS) {
         Ok(outcomes) => outcomes,
         Err(error) if error.retryable() => return Ok(0),
         Err(error) => return Err(format!("{}: {error}", entry.node)),
@@ -170,7 +170,7 @@ impl Load {
                                 payer.sent.push(Sent { signed, receipt: None, final_at: None });
                             }
                             let entry = &net.endpoints[rng.below(net.endpoints.len())];
-                            if send_open(net, payer, entry, 5_000)? == 0 {
+                            if send_open(net, payer, entry)? == 0 {
                                 std::thread::sleep(Duration::from_millis(5));
                             }
                         }
@@ -228,7 +228,7 @@ impl Load {
                         eventually(&format!("all payments of {} final", payer.person.text()), LONG, || {
                             entry += 1;
                             let at = &net.endpoints[entry % net.endpoints.len()];
-                            send_open(net, payer, at, 5_000).unwrap_or_else(|error| panic!("{error}"));
+                            send_open(net, payer, at).unwrap_or_else(|error| panic!("{error}"));
                             match payer.open().next() {
                                 None => Ok(()),
                                 Some(place) => Err(format!("seq {:?} is open", Seq(place as u64))),
@@ -319,7 +319,7 @@ pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_
     load.check_all(&net);
     let evidence: usize = net.endpoints.iter().map(|endpoint| endpoint.accused().unwrap().len()).sum();
     assert_eq!(evidence, 0, "a crash makes no honest replica look dishonest");
-    process.stop(Signal::INT, Duration::from_secs(15));
+    process.stop(Signal::INT);
     println!("{name}: {} payments, all final, all credited", load.finals());
     assert!(load.finals() > cycles * 10, "hardly any load: {} payments in {cycles} cycles", load.finals());
 }

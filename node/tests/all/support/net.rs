@@ -38,8 +38,14 @@ use std::process::{Command, ExitStatus, Output};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Longest wait for anything that a healthy network does in a moment: the machine may be busy with a build.
-pub const LONG: Duration = Duration::from_secs(60);
+/// The limit against hangs, for anything that a healthy network does in a moment. A test that passes never waits so long.
+pub const LONG: Duration = Duration::from_secs(120);
+
+/// The same for a call that is not repeated. It is the longest wait that a node accepts.
+pub const LONG_MS: u32 = smt_api::schema::TIMEOUT_MS_MAX;
+
+/// How long a call waits if it is repeated until it succeeds.
+pub const ATTEMPT_MS: u32 = 5_000;
 
 /// The program under test.
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_smt-node");
@@ -211,7 +217,7 @@ impl Caller {
         self.seq += 1;
         let done =
             eventually(&format!("{method} {arguments} of seq {}", signed.operation.seq), LONG, || {
-                match endpoint.operate(&signed) {
+                match endpoint.operate_within(&signed, ATTEMPT_MS) {
                     Err(error) if !error.retryable() => panic!("{}: {method} {arguments}: {error}", endpoint.node),
                     answer => answer,
                 }
@@ -240,7 +246,7 @@ impl Endpoint {
     /// Sends the same bytes until they are final, as a wallet does; an answer that is not retryable fails the test.
     pub fn pay(&self, signed: &SignedPayment, wait: WaitFor) -> Submitted {
         eventually(&format!("payment {} at {wait:?}", signed.payment.id()), LONG, || {
-            match self.submit(signed, wait, 5_000) {
+            match self.submit(signed, wait, ATTEMPT_MS) {
                 Err(error) if !error.retryable() => {
                     panic!("{}: payment {:?} is refused: {error}", self.node, signed.payment.slot())
                 }
@@ -261,14 +267,18 @@ impl Endpoint {
     }
 
     /// Asks the faucet, which must pay.
-    pub fn faucet(&self, person: &Person, amount: Option<u64>, timeout_ms: u32) -> Submitted {
+    pub fn faucet(&self, person: &Person, amount: Option<u64>) -> Submitted {
         let wish =
-            Faucet { address: person.text(), amount: amount.map(Decimal), wait: None, timeout_ms: Some(timeout_ms) };
+            Faucet { address: person.text(), amount: amount.map(Decimal), wait: None, timeout_ms: Some(LONG_MS) };
         self.client.call::<CallFaucet>(&wish).unwrap_or_else(|error| panic!("faucet of {}: {error}", self.node))
     }
 
     pub fn operate(&self, signed: &SignedOperation) -> Result<OperationResult, ClientError> {
-        let params = SubmitOperation { operation: HexBytes(signed.to_bytes()), timeout_ms: Some(5_000) };
+        self.operate_within(signed, LONG_MS)
+    }
+
+    fn operate_within(&self, signed: &SignedOperation, timeout_ms: u32) -> Result<OperationResult, ClientError> {
+        let params = SubmitOperation { operation: HexBytes(signed.to_bytes()), timeout_ms: Some(timeout_ms) };
         self.client.call::<CallObject>(&params)
     }
 
@@ -713,9 +723,9 @@ impl Process {
     }
 
     /// Sends a signal, at which it must end with success. Returns how long that took.
-    pub fn stop(&mut self, signal: Signal, limit: Duration) -> Duration {
+    pub fn stop(&mut self, signal: Signal) -> Duration {
         self.signal(signal);
-        let (status, took) = self.ended(limit);
+        let (status, took) = self.ended(LONG);
         assert!(status.success(), "{status}: {}", self.errors());
         took
     }

@@ -23,6 +23,9 @@ fn keyed(seq: u64, key: &str) -> Entry {
     Entry { key: Some(key.into()), ..signed(seq, 5) }
 }
 
+/// The limit against hangs, in seconds.
+const LONG_S: u64 = 60;
+
 fn open(dir: &Path) -> Journal {
     Journal::open(dir, NETWORK, key().public().address())
 }
@@ -32,13 +35,13 @@ fn lock_within(journal: &Journal, seconds: u64) -> Result<LockedJournal> {
 }
 
 fn lock(dir: &Path) -> LockedJournal {
-    lock_within(&open(dir), 20).unwrap()
+    lock_within(&open(dir), LONG_S).unwrap()
 }
 
 /// Does what `send` does before the payment may leave the process.
 fn sign_next(dir: &Path, amount: u64, key: Option<&str>) -> Result<Entry> {
     let journal = open(dir);
-    let lock = lock_within(&journal, 20)?;
+    let lock = lock_within(&journal, LONG_S)?;
     let entry = match key.map(|key| journal.by_key(key)).transpose()?.flatten() {
         Some(entry) => entry,
         None => {

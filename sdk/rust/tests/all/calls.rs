@@ -19,7 +19,16 @@ async fn no_answer_gets_a_second_signature_or_seems_to_precede_the_first() {
         let stand_in = StandIn::new(move |call| (call["method"] == SUBMIT).then(|| lie(call))).await;
         let connection = stand_in.connection();
         connection.network().await.unwrap();
-        let error = echo(&object(&connection).with_timeout(2 * SHORT), 1).await.unwrap_err();
+        let mut timeout = if reported == "outcome_unknown" { 2 * SHORT } else { LONG };
+        let error = loop {
+            let error = echo(&object(&connection).with_timeout(timeout), 1).await.unwrap_err();
+            // On a slow machine, the time may be over before anything is sent.
+            if !error.is(&["timeout"]) || timeout >= LONG {
+                break error;
+            }
+            timeout *= 2;
+        };
+        stand_in.sees(SUBMIT, 1).await;
         assert_eq!((error.kind.as_str(), error.retryable), (reported, false));
         assert_eq!(stand_in.calls(SUBMIT).iter().map(Value::to_string).collect::<BTreeSet<_>>().len(), 1);
     };

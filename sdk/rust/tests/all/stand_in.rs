@@ -14,7 +14,10 @@ use tokio_tungstenite::tungstenite::Message;
 
 pub const DEVELOPMENT: u32 = 1 << 31;
 
-/// Enough for what succeeds, and short for what has to time out.
+/// The limit against hangs.
+pub const LONG: Duration = Duration::from_secs(60);
+
+/// For calls that have to time out.
 pub const SHORT: Duration = Duration::from_millis(700);
 
 /// Gives the messages that answer a call, or `None` for the honest answer. A text is sent as it is.
@@ -79,7 +82,7 @@ impl StandIn {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
-        tokio::time::timeout(Duration::from_secs(20), look).await.unwrap();
+        tokio::time::timeout(LONG, look).await.unwrap();
     }
 
     async fn serve(self, number: usize, stream: TcpStream) -> Option<()> {

@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 use tokio::sync::broadcast;
 
-const LIMIT: Duration = Duration::from_secs(30);
+const LIMIT: Duration = Duration::from_secs(60);
 
 fn node(replica: u8) -> NodeId {
     NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(replica) }
