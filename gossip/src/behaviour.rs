@@ -39,7 +39,6 @@ const STREAMS_SPARE: usize = 4;
 const REQUESTS_PER_OTHER_PEER: usize = 2;
 /// Streams of such a peer: two for pings, its requests, and as many that are ending. Each may hold 256 KiB that nobody reads.
 const OTHER_PEER_STREAMS_MAX: usize = 2 + 3 * REQUESTS_PER_OTHER_PEER;
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
 #[derive(NetworkBehaviour)]
@@ -121,7 +120,7 @@ pub(crate) fn transport(
         .upgrade(Version::V1Lazy)
         .authenticate(noise)
         .multiplex_ext(move |peer, point| Hello::new(Arc::clone(&handshake), peer, point))
-        .timeout(HANDSHAKE_TIMEOUT)
+        .timeout(config.limits.handshake_timeout)
         .boxed())
 }
 

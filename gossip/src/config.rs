@@ -103,10 +103,12 @@ pub struct Limits {
     /// closed connections leave behind.
     pub other_requests_max: usize,
     /// Inbound connections whose hello is not done; further ones are refused, except a few from each address of the book. Each holds some
-    /// 100 KiB of buffers for 10 s at most.
+    /// 100 KiB of buffers for [`Self::handshake_timeout`] at most.
     pub pending_max: usize,
     /// Of these, from one address (IPv6: one network of 48 bits).
     pub pending_per_address_max: usize,
+    /// Time for a new connection to finish its hello.
+    pub handshake_timeout: Duration,
     /// First wait before dialling again; doubles up to [`Self::backoff_max`], each drawn between half and the whole.
     pub backoff_min: Duration,
     /// Longest wait before dialling again.
@@ -131,6 +133,7 @@ impl Default for Limits {
             pending_max: 512,
             // A whole development network may connect at once.
             pending_per_address_max: 96,
+            handshake_timeout: Duration::from_secs(10),
             backoff_min: Duration::from_millis(100),
             backoff_max: Duration::from_secs(5),
         }

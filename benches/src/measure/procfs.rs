@@ -157,7 +157,10 @@ pub(super) mod tests {
         let (done, finished) = mpsc::channel();
         let before = Reading::of(std::process::id()).unwrap();
         let thread = std::thread::Builder::new().name("core 0/1".into()).spawn(move || {
-            burn(Duration::from_millis(80));
+            // By the wall clock, a busy machine could leave it almost no time.
+            while crate::measure::calibrate::cpu().unwrap() < Duration::from_millis(80) {
+                burn(Duration::from_millis(10));
+            }
             done.send(()).unwrap();
             wait.recv().unwrap();
         });

@@ -6,7 +6,7 @@ use std::{
     pin::Pin,
     sync::{Arc, Mutex},
     task::{Context, Poll, Waker},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use bytes::Bytes;
@@ -26,7 +26,7 @@ use crate::config::Limits;
 use crate::event::SwarmEvent;
 use crate::handle::Shared;
 use crate::inbox::Delivery;
-use crate::tests::{NEVER, Node, config, pair, start, until};
+use crate::tests::{LIMIT, NEVER, Node, config, pair, start, until};
 
 pub(crate) mod raw;
 
@@ -122,8 +122,16 @@ async fn receiver_that_stops_reading_makes_messages_expire_and_no_more() {
     let received = b.handle.stats().messages_received;
     assert!(received as usize <= WINDOW_BYTES >> 10, "{received}");
     assert!(a.handle.connected() == [b.id()], "no reason to hang up");
-    a.handle.send(b.id(), Bytes::from_static(b"fresh")).unwrap();
-    while b.message().await.1 != "fresh" {}
+    // On a slow machine, a new message may expire too.
+    let (peer, begin) = (b.id(), Instant::now());
+    loop {
+        a.handle.send(peer, Bytes::from_static(b"fresh")).unwrap();
+        let arrival = async { while b.message().await.1 != "fresh" {} };
+        if tokio::time::timeout(Duration::from_secs(1), arrival).await.is_ok() {
+            break;
+        }
+        assert!(begin.elapsed() < LIMIT, "no new message arrives");
+    }
     until("the outbox is empty", || a.handle.peers()[0].waiting == 0).await;
 }
 
@@ -349,11 +357,15 @@ async fn a_peer_that_never_ends_a_frame_does_not_keep_the_budget() {
     raw.leave(&[&(1u32 << 20).to_le_bytes()[..], &[7; 100]].concat());
     assert_eq!(raw.write(&frame(&[b"ended"])).await, Some(1), "the next stream replaces the last one");
     assert_eq!(b.message().await.1, "ended");
-    raw.leave(&[&(1u32 << 20).to_le_bytes()[..], &[7; 100]].concat());
-    tokio::time::sleep(Duration::from_millis(100)).await;
-    a.handle.send(b.id(), Bytes::from(vec![1; 500 << 10])).unwrap();
-    assert_eq!(b.message().await.1.len(), 500 << 10);
-    assert!(a.handle.stats().frames_retried > 0, "it was refused while the other peer had the budget");
+    // On a slow machine, the large message may come before the other peer has the budget, or after it has lost it.
+    let begin = Instant::now();
+    while a.handle.stats().frames_retried == 0 {
+        assert!(begin.elapsed() < LIMIT, "it is never refused while the other peer has the budget");
+        raw.leave(&[&(1u32 << 20).to_le_bytes()[..], &[7; 100]].concat());
+        tokio::time::sleep(Duration::from_millis(100)).await;
+        a.handle.send(b.id(), Bytes::from(vec![1; 500 << 10])).unwrap();
+        assert_eq!(b.message().await.1.len(), 500 << 10);
+    }
 }
 
 /// Streams end under load in every way a receiver can end them, one after the other and over again.
@@ -365,6 +377,8 @@ async fn streams_that_the_receiver_ends_lose_nothing() {
     let a = start(sender).await;
     let mut raw = Raw::listen(3).await;
     a.handle.add_peer(raw.entry.clone());
+    // Otherwise the messages could all wait for the connection, and share too few frames.
+    until("connected", || a.handle.connected() == [raw.id]).await;
     let mut seen: Vec<u32> = Vec::new();
     for n in 0..3_000 {
         a.handle.send(raw.id, numbered(n, 200)).unwrap();

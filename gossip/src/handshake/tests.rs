@@ -263,18 +263,18 @@ async fn silent_sockets_of_one_address_keep_nobody_else_out() {
     let mut small = config(2, &[]);
     small.limits.pending_max = 40;
     small.limits.pending_per_address_max = 16;
+    // The members must not get in merely because the silent sockets have timed out.
+    small.limits.handshake_timeout = NEVER;
     let b = start(small).await;
     let to = b.handle.listen_addr().clone();
     let crowd = silent([127, 0, 0, 2], &to, 100).await;
     let mut members = Vec::new();
-    let begin = std::time::Instant::now();
     for seed in 20..25 {
         let member = start(config(seed, &[])).await;
         member.handle.add_peer(b.entry());
         members.push(member);
     }
     until("members are in", || b.handle.connected().len() == 5).await;
-    assert!(begin.elapsed() < Duration::from_secs(8), "before the time of the silent ones is over");
     // Those above the bound were disconnected at once.
     let mut open = 0;
     for mut socket in crowd {
@@ -294,15 +294,15 @@ async fn a_known_address_may_always_begin_a_handshake() {
     let mut small = config(2, &[]);
     small.limits.pending_max = 8;
     small.limits.pending_per_address_max = 4;
+    // The member must not get in merely because the silent sockets have timed out.
+    small.limits.handshake_timeout = NEVER;
     let b = start(small).await;
     let to = b.handle.listen_addr().clone();
-    let begin = std::time::Instant::now();
     let _crowd = (silent([127, 0, 0, 2], &to, 6).await, silent([127, 0, 0, 3], &to, 6).await);
     let member = start(config(3, &[])).await;
     b.handle.add_peer(PeerAddr { peer: member.id(), addr: "/ip4/127.0.0.1/tcp/1".parse().unwrap() });
     member.handle.add_peer(b.entry());
     until("the member is in", || b.handle.connected() == [member.id()]).await;
-    assert!(begin.elapsed() < Duration::from_secs(8), "before the time of the silent ones is over");
 }
 
 /// Opens 16 streams without naming a protocol; true if the peer disconnects.
@@ -341,14 +341,13 @@ async fn another_peer_has_few_streams_and_a_member_many() {
 #[tokio::test]
 async fn failed_handshakes_of_unknown_peers_are_reported_once_a_second() {
     let mut b = start(config(2, &[])).await;
-    let mut unknown = Vec::new();
+    let (mut unknown, begin) = (Vec::new(), std::time::Instant::now());
     for seed in 30..60 {
         let network = NetworkTag { network: 8, ..network() };
         let peer = start(SwarmConfig { network, ..config(seed, &[]) }).await;
         peer.handle.add_peer(b.entry());
         unknown.push(peer);
     }
-    let begin = std::time::Instant::now();
     until("all are refused", || b.handle.stats().hellos_refused >= 30).await;
     let most = 3 + begin.elapsed().as_secs();
     let mut told = 0;

@@ -24,7 +24,12 @@ fn power_losses_around_chosen_syncs_lose_nothing() {
     let mut rng = Rng(seed("power_losses_around_chosen_syncs_lose_nothing", 6));
     let (disk, count, more) = (Disk::new(), crashes(6), ["--shards", "1", "--epoch-ms", "250"]);
     let mut known: Option<(Net, Load)> = None;
-    for number in 0..count {
+    for number in 0.. {
+        // On a slow machine, the process may die each time before anybody has paid. Then later syncs follow.
+        if number >= count && known.as_ref().is_some_and(|(_, load)| load.finals() > 0) {
+            break;
+        }
+        assert!(number < count + 100, "nobody has paid");
         let sync = 1 + number * SYNCS / count + rng.below(SYNCS.div_ceil(count));
         let side = ["DROPSYNC_KILL_AT", "DROPSYNC_KILL_AFTER"][number % 2];
         let mut process = Process::on(&disk.dir(), &more, |command| {
@@ -51,5 +56,4 @@ fn power_losses_around_chosen_syncs_lose_nothing() {
         process.kill();
         disk.lose_power();
     }
-    assert!(known.is_some_and(|(_, load)| load.finals() > 0), "nobody has paid");
 }

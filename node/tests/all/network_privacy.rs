@@ -241,9 +241,12 @@ fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     let epoch = near.info().unwrap().epoch.0 + 2;
     near.wait_epoch(epoch);
     let requests = peer_requests(&known, owner.key.public().address(), shards[0], Epoch(epoch));
-    let answers = ask_as_peer(&home, friend, &replica.peer, &requests);
-    let tells = |wanted| answers.iter().any(|(name, answer)| *name == wanted && has_secret(answer));
-    assert!(tells("log") && tells("smt_getObjectState"), "{answers:?}");
+    // Each request has only a few seconds, because some are never answered.
+    eventually("an admitted peer finds the secret", LONG, || {
+        let answers = ask_as_peer(&home, friend, &replica.peer, &requests);
+        let tells = |wanted| answers.iter().any(|(name, answer)| *name == wanted && has_secret(answer));
+        if tells("log") && tells("smt_getObjectState") { Ok(()) } else { Err(format!("{answers:?}")) }
+    });
     assert_eq!(ask_as_peer(&home, foe, &replica.peer, &requests), []);
     replica.process.wait_error(&format!("--admit {refused}"));
     let mut export = home.command("snapshot export copy --genesis net/genesis.bin --shard 0 --identity");

@@ -8,6 +8,7 @@ use smt_api::schema::{ObjectQuery, ObjectStateQuery, WaitFor};
 use smt_api::wire::{AddressText, HexBytes};
 use smt_types::ShardAddress;
 use std::process::Command;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
@@ -41,26 +42,33 @@ fn entries(endpoint: &Endpoint, object: &AddressText, field: &str) -> usize {
     }
 }
 
-/// Watches a getter until `is_over`. Returns all answers, and errors as texts.
-fn watch(
-    endpoint: &Endpoint,
-    object: &AddressText,
-    method: u32,
-    arguments: &Value,
-    is_over: &AtomicBool,
-) -> Vec<Value> {
+/// Subscribes to a getter, and waits until the node has accepted that.
+fn subscribe(endpoint: &Endpoint, object: &AddressText, method: u32, arguments: &Value) -> Socket {
     let params = json!({ "topic": "answer", "address": object, "method": method, "arguments": cbor(arguments), "patches": true });
     let mut socket = Socket::subscribe(endpoint.client.url(), params);
-    let mut answers = Vec::new();
-    while !is_over.load(Ordering::Relaxed) {
-        let Some(message) = socket.within(Duration::from_millis(500)) else { continue };
+    let reply = socket.next();
+    assert!(reply["error"].is_null(), "{reply}");
+    socket
+}
+
+/// Reads a subscription until `last` is set and has arrived. Returns all answers, and errors as texts.
+fn watch(mut socket: Socket, last: &OnceLock<Value>) -> Vec<Value> {
+    let mut receive = || {
+        let message = socket.within(Duration::from_millis(500))?;
         let event = &message["params"]["event"];
         match event["answer"].as_str() {
-            Some(answer) => answers.push(from_cbor(&HexBytes(hex::decode(answer).unwrap()))),
-            None if event["error"].is_object() => answers.push(event["error"]["message"].clone()),
-            None => {}
+            Some(answer) => Some(from_cbor(&HexBytes(hex::decode(answer).unwrap()))),
+            None => event["error"].is_object().then(|| event["error"]["message"].clone()),
         }
+    };
+    let mut answers = Vec::new();
+    while last.get().is_none() {
+        answers.extend(receive());
     }
+    eventually("the watcher has the last answer", LONG, || {
+        answers.extend(receive());
+        if answers.last() == last.get() { Ok(()) } else { Err(format!("{:?}", answers.last())) }
+    });
     answers
 }
 
@@ -84,16 +92,16 @@ fn a_live_upgrade_converts_all_names_while_people_watch() {
             });
         }
     });
-    let (is_written, is_over) = (AtomicBool::new(false), AtomicBool::new(false));
+    let (is_written, last) = (AtomicBool::new(false), &OnceLock::<Value>::new());
     let latest = json!([3]);
     std::thread::scope(|scope| {
-        let watchers: Vec<_> =
-            net.endpoints.iter().map(|at| scope.spawn(|| watch(at, &room, 2, &latest, &is_over))).collect();
+        let sockets: Vec<Socket> = net.endpoints.iter().map(|at| subscribe(at, &room, 2, &latest)).collect();
+        let watchers: Vec<_> = sockets.into_iter().map(|socket| scope.spawn(move || watch(socket, last))).collect();
         // Payments go on, and somebody writes. A message waits while the room is closed.
         let writer = scope.spawn(|| {
             let mut caller = Caller { object: room.clone(), ..Caller::new(&net.endpoints[1], Rng(key ^ 1).key()) };
             let mut posted = 0;
-            while !is_written.load(Ordering::Relaxed) {
+            while posted == 0 || !is_written.load(Ordering::Relaxed) {
                 caller.call(&net.endpoints[1], "4", &json!([format!("message {posted}")]));
                 posted += 1;
                 std::thread::sleep(Duration::from_millis(20));
@@ -124,9 +132,8 @@ fn a_live_upgrade_converts_all_names_while_people_watch() {
         is_written.store(true, Ordering::Relaxed);
         let (posted, longest) = (writer.join().unwrap(), payer.join().unwrap());
         println!("{posted} messages; the slowest payment took {longest:?}");
+        last.set(net.endpoints[0].read(&room, "2", &latest)).unwrap();
         assert!(posted > 0 && longest < LONG);
-        std::thread::sleep(Duration::from_secs(1));
-        is_over.store(true, Ordering::Relaxed);
         for (watcher, endpoint) in watchers.into_iter().zip(&net.endpoints) {
             let (answers, newest) = (watcher.join().unwrap(), endpoint.read(&room, "2", &latest));
             assert_eq!(answers.last(), Some(&newest), "the watcher at {} ended at another answer", endpoint.node);

@@ -234,7 +234,7 @@ fn a_lost_disk_is_replaced_under_load_and_the_shard_bears_the_next_failure() {
     net.people.retain(|person| ![near_payer.address, far_payer.address].contains(&person.address));
     let mut caller = Caller::new(&site.endpoint("0-0"), rng.key());
     let mut load = Load::new(&net, rng);
-    load.run(&net, 2, || {
+    load.run_to(&net, 2, 21, || {
         let before = site.pay("0-2", &near_payer, 0, &far_payer);
         assert_eq!(caller.call(&site.endpoint("0-2"), "add", &json!(["n", 1])).0, 1);
         site.kill("0-2");
@@ -251,7 +251,6 @@ fn a_lost_disk_is_replaced_under_load_and_the_shard_bears_the_next_failure() {
         site.verify(&before);
     });
     net.endpoints = site.machines.keys().map(|machine| site.endpoint(machine)).collect();
-    assert!(load.finals() > 20, "hardly any load");
     load.check_kept(&net, 5);
     load.finish(&net);
     load.check_settled(&net);

@@ -293,8 +293,7 @@ fn a_wrong_clock_is_told_by_comparing_it_with_the_peers() {
     let home = Home::new("1", SEED);
     let [_first, second, wrong] = with_third_ahead(&home, "3");
     expect(&wrong.rpc, "smt_clock_ahead_seconds", |ahead| (2.5..3.5).contains(&ahead));
-    let log = wrong.process.errors();
-    assert!(log.contains("ms ahead of its peers'"), "{log}");
+    wrong.process.wait_error("ms ahead of its peers'");
     // With one clock of three wrong the two others know that it is not theirs.
     expect(&second.rpc, "smt_clock_ahead_seconds", |ahead| ahead.abs() < 0.5);
     assert!(!second.process.errors().contains("its peers'"), "{}", second.process.errors());

@@ -28,6 +28,7 @@ fn db(home: &Home, node: NodeId, what: &str, more: &[&str]) -> Output {
 
 /// Waits until nothing before `epoch` is kept.
 pub(crate) fn wait_pruned(endpoint: &Endpoint, epoch: u64) -> u64 {
+    endpoint.wait_epoch(epoch + RETAINED.parse::<u64>().unwrap());
     endpoint.wait_until(&format!("keeps nothing before epoch {epoch}"), |info| info.first_epoch.0 > epoch).first_epoch.0
 }
 
@@ -63,7 +64,7 @@ fn what_is_gone_is_said_to_be_and_the_rest_answers_as_before() {
         at.client.call::<GetAccountHistory>(&asked)
     };
     let page = eventually("a page of the history", LONG, || match history(None) {
-        Ok(page) if page.entries.len() == 2 => Ok(page),
+        Ok(page) if page.entries.len() == 2 && page.next.is_some() => Ok(page),
         other => Err(format!("{other:?}")),
     });
     assert_eq!(page.first_epoch, None);

@@ -121,7 +121,7 @@ fn the_guide_upgrades_replicas_one_after_another_while_payments_go_on() {
     wait_all_speak(&network, PROTOCOL_VERSION_MIN);
 
     let (mut load, begin) = (Load::new(&net, Rng(seed("upgrade", 28))), Instant::now());
-    let (restarts, end) = load.run(&net, 6, || {
+    let (restarts, end) = load.run_to(&net, 6, 51, || {
         let restarts = upgrade(root, &mut network);
         wait_all_speak(&network, PROTOCOL_VERSION);
         (restarts, Instant::now())
@@ -134,7 +134,6 @@ fn the_guide_upgrades_replicas_one_after_another_while_payments_go_on() {
     let pause = moments.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap();
     let restart = *restarts.iter().max().unwrap();
     println!("{} payments; longest pause {pause:?}, longest restart {restart:?} of {restarts:?}", load.finals());
-    assert!(load.finals() > 50, "hardly any load");
     assert!(pause <= restart + MARGIN, "payments paused for {pause:?}, the longest restart took {restart:?}");
 
     load.check_kept(&net, 10);

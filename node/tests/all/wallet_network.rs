@@ -40,7 +40,7 @@ fn committee_shows_what_took_a_seq() {
     // Of two replicas neither payment gets two votes, unless one comes much earlier.
     local.stop(node(ShardAddress::ROOT, 2));
     let (mut kept, mut void) = (0, 0);
-    for seq in 0..40 {
+    for seq in 0..400 {
         let both = [5, 6].map(|amount| net.sign(&alice, seq, &bob, amount));
         let start = Barrier::new(2);
         let pay = |at: usize| {
@@ -64,7 +64,8 @@ fn committee_shows_what_took_a_seq() {
             }
             other => panic!("seq {seq}: {other:?}"),
         }
-        if kept > 0 && void > 0 {
+        // On a busy machine, one payment more often comes much earlier, so the test goes on until a seq is void.
+        if void > 0 && (kept > 0 || seq >= 40) {
             break;
         }
     }

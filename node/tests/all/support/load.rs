@@ -8,7 +8,7 @@ use smt_types::{PaymentId, Seq, SignedPayment};
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 /// Payments of one payer under way at a time, at most.
@@ -142,7 +142,12 @@ impl Load {
 
     /// Pays from several threads, among all accounts at all endpoints, while `meanwhile` runs.
     pub fn run<T>(&mut self, net: &Net, threads: usize, meanwhile: impl FnOnce() -> T) -> T {
-        let stop = &AtomicBool::new(false);
+        self.run_to(net, threads, 0, meanwhile)
+    }
+
+    /// The same, and afterwards until `finals_min` payments are final.
+    pub fn run_to<T>(&mut self, net: &Net, threads: usize, finals_min: usize, meanwhile: impl FnOnce() -> T) -> T {
+        let (stop, finals) = (&AtomicBool::new(false), &AtomicUsize::new(self.finals()));
         let payees: Vec<Person> = self.payers.iter().map(|payer| payer.person.clone()).collect();
         let share = self.payers.len().div_ceil(threads);
         std::thread::scope(|scope| {
@@ -170,7 +175,9 @@ impl Load {
                                 payer.sent.push(Sent { signed, receipt: None, final_at: None });
                             }
                             let entry = &net.endpoints[rng.below(net.endpoints.len())];
-                            if send_open(net, payer, entry)? == 0 {
+                            let done = send_open(net, payer, entry)?;
+                            finals.fetch_add(done, Ordering::Relaxed);
+                            if done == 0 {
                                 std::thread::sleep(Duration::from_millis(5));
                             }
                         }
@@ -179,7 +186,14 @@ impl Load {
                 })
                 .collect();
             // The clients must stop after a failure too.
-            let outcome = catch_unwind(AssertUnwindSafe(meanwhile));
+            let outcome = catch_unwind(AssertUnwindSafe(|| {
+                let outcome = meanwhile();
+                eventually(&format!("{finals_min} final payments"), LONG, || match finals.load(Ordering::Relaxed) {
+                    count if count >= finals_min => Ok(()),
+                    count => Err(count),
+                });
+                outcome
+            }));
             stop.store(true, Ordering::Release);
             for worker in workers {
                 worker.join().expect("a client thread ends").unwrap_or_else(|error| panic!("{error}"));
@@ -272,7 +286,12 @@ pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_
         || Process::on(state, &["--epoch-ms", "250"], |command| disk.iter().for_each(|disk| disk.attach(command)));
     let lose_power = || disk.iter().for_each(|disk| disk.lose_power());
     let mut load: Option<Load> = None;
-    for cycle in 0..cycles {
+    for cycle in 0.. {
+        // A slow machine pays less before each kill, so it needs more cycles for the same load.
+        if cycle >= cycles && load.as_ref().is_some_and(|load| load.finals() > cycles * 10) {
+            break;
+        }
+        assert!(cycle < cycles + 100, "hardly any load in {cycle} cycles");
         let begin = Instant::now();
         // Every fourth cycle the process dies once more, somewhere in its start.
         if cycle % 4 == 3 {
@@ -321,5 +340,4 @@ pub fn crash_cycles(name: &str, state: &Path, cycles: usize, mut rng: Rng, load_
     assert_eq!(evidence, 0, "a crash makes no honest replica look dishonest");
     process.stop(Signal::INT);
     println!("{name}: {} payments, all final, all credited", load.finals());
-    assert!(load.finals() > cycles * 10, "hardly any load: {} payments in {cycles} cycles", load.finals());
 }

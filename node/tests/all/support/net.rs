@@ -329,9 +329,13 @@ impl Endpoint {
         self.client.call::<GetGlobalCut>(&GlobalCutQuery { round: round.map(Decimal), triangle: None })
     }
 
-    /// Waits until its shard has decided this epoch.
+    /// Waits until its shard has decided this epoch. The limit against hangs applies to each epoch on the way.
     pub fn wait_epoch(&self, epoch: u64) {
-        self.wait_until(&format!("is in epoch {epoch}"), |info| info.epoch.0 >= epoch);
+        let mut next = 0;
+        while next <= epoch {
+            let what = format!("is in epoch {next}, on the way to {epoch}");
+            next = self.wait_until(&what, |info| info.epoch.0 >= next).epoch.0 + 1;
+        }
     }
 
     /// Waits until what it reports of itself is as wanted.

@@ -26,11 +26,15 @@ pub struct Prover {
     pub jobs: RefCell<Vec<Job>>,
     /// The secrets of the network's own key, if it has one.
     trapdoor: Option<Trapdoor>,
+    /// Longest wait for a proof, which needs a few of the network's epochs.
+    patience: Duration,
 }
 
 impl Prover {
     pub fn at(endpoint: &Endpoint) -> Prover {
-        Prover { source: Source::contact(endpoint.client.url()).unwrap(), jobs: RefCell::default(), trapdoor: None }
+        let source = Source::contact(endpoint.client.url()).unwrap();
+        let epoch = Duration::from_millis(endpoint.info().unwrap().epoch_ms.into());
+        Prover { source, jobs: RefCell::default(), trapdoor: None, patience: LONG + 10 * epoch }
     }
 
     /// For a network whose key has these secrets.
@@ -100,7 +104,7 @@ impl Prover {
                 newest.filter(|_| self.jobs.borrow().len() > before).ok_or("no newer cut")?.headers().to_vec();
             if headers[shard].epoch.0 >= epoch { Ok(headers) } else { Err(format!("epoch {}", headers[shard].epoch)) }
         };
-        eventually("a proof that the node accepts", LONG, || {
+        eventually("a proof that the node accepts", self.patience, || {
             attempt().inspect_err(|_| std::thread::sleep(Duration::from_millis(100)))
         })
     }
