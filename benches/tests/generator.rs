@@ -31,13 +31,30 @@ use tokio_tungstenite::tungstenite::Message;
 
 const RATE: f64 = 10_000.0;
 const SECONDS: u64 = 3;
-/// Every n-th call is refused as a whole, once.
-const REFUSED: u64 = 50;
+/// Every n-th call is refused as a whole, once. Even a slow machine, which fills each call, makes more calls than that.
+const REFUSED: u64 = 25;
+/// The limit against hangs, in nanoseconds.
+const LONG_NS: u64 = 120_000_000_000;
 
 type Subscribers = Arc<Mutex<Vec<UnboundedSender<String>>>>;
 
 #[test]
-fn every_payment_is_accounted_for_at_little_cost() {
+fn every_payment_is_accounted_for() {
+    let mut rules = Rules::new(3, Some(0), LONG_NS, 0);
+    rules.resend = LONG_NS;
+    generate(rules, Duration::from_nanos(LONG_NS));
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_every_payment_is_accounted_for_at_little_cost() {
+    let each_us = generate(Rules::new(3, Some(0), 10_000_000_000, 0), Duration::from_secs(5));
+    // About 8 µs together where nobody else has the machine; what caches and neighbours add is not ours to bound tightly.
+    assert!(each_us.iter().sum::<f64>() < 60.0, "{each_us:?}");
+}
+
+/// Runs the load and checks its counts. Returns the CPU time for a payment of the generator and of its sockets, in microseconds.
+fn generate(rules: Rules, settle: Duration) -> [f64; 2] {
     let fake = tokio::runtime::Builder::new_multi_thread().worker_threads(2).thread_name("fake").enable_all().build();
     let fake = fake.unwrap();
     let rpc = fake.block_on(serve());
@@ -55,13 +72,13 @@ fn every_payment_is_accounted_for_at_little_cost() {
     let place = |replica| Endpoint { shard: 0, replica, rpc };
     let (events, received) = mpsc::channel();
     let sockets = runtime.block_on(Sockets::open(&[place(0)], &[place(1)], 2, &events)).unwrap();
-    let ledger = LoadLedger::new(accounts, 1, Rules::new(3, Some(0), 10_000_000_000, 0));
+    let ledger = LoadLedger::new(accounts, 1, rules);
     let mut engine = Engine::new(ledger, sockets, received, Arc::new(AtomicBool::new(false)));
     let step = Step {
         load: Load::Open { rate: RATE, poisson: None },
         warm_up: Duration::ZERO,
         duration: Duration::from_secs(SECONDS),
-        settle: Some(Duration::from_secs(5)),
+        settle: Some(settle),
         drain: true,
     };
     let before = Reading::of(std::process::id()).unwrap();
@@ -81,8 +98,7 @@ fn every_payment_is_accounted_for_at_little_cost() {
     let each_us = ours.map(|cpu| cpu.as_secs_f64() * 1e6 / 30_000.0);
     println!("CPU per payment: generator {:.1} µs, sockets {:.1} µs", each_us[0], each_us[1]);
     println!("late by {} µs at p99", figures.lag.value_at_quantile(0.99));
-    // About 8 µs together where nobody else has the machine; what caches and neighbours add is not ours to bound tightly.
-    assert!(each_us.iter().sum::<f64>() < 60.0, "{each_us:?}");
+    each_us
 }
 
 struct Nobody;

@@ -462,11 +462,11 @@ fn address_book_entries_are_read_as_they_are_written() {
 }
 
 /// Prints the round trip of one message each way and the CPU time of nine swarms that publish once a second.
-/// Run with `cargo test --release -p smt-gossip -- --ignored --nocapture costs`.
+/// It takes some 25 seconds, and its figures mean something only for optimised code that runs alone.
 #[cfg(target_os = "linux")]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "a measurement of some 25 seconds"]
-async fn costs() {
+#[ignore = "asserts a time: scripts/test release"]
+async fn timed_costs_of_messages_and_gossip() {
     let cpu_ms = || {
         let stat = std::fs::read_to_string("/proc/self/stat").unwrap();
         let fields: Vec<&str> = stat.rsplit(')').next().unwrap().split_whitespace().collect();
@@ -519,7 +519,7 @@ async fn costs() {
     println!(
         "nine swarms, 20 s, one message a second each: {} ms of CPU, {} KiB more memory",
         cpu_ms() - cpu,
-        rss_kib() - before
+        rss_kib().saturating_sub(before)
     );
 }
 

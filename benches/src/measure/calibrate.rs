@@ -137,12 +137,22 @@ mod tests {
     fn this_machine_is_measured_and_nothing_is_left_behind() {
         let directory = tempfile::tempdir().unwrap();
         let primitives = primitives(directory.path()).unwrap();
-        // Bounds of plausibility: a signature takes between 1 µs and 10 ms, a byte between 0.01 ns and 1 µs.
-        assert!((100.0..1e6).contains(&primitives.ed25519_batch_per_cpu_second), "{primitives:?}");
-        assert!((0.001..100.0).contains(&primitives.blake3_gb_per_second), "{primitives:?}");
+        assert!(
+            primitives.ed25519_batch_per_cpu_second > 0.0 && primitives.blake3_gb_per_second > 0.0,
+            "{primitives:?}"
+        );
         assert!(primitives.fdatasync_p50_ms <= primitives.fdatasync_p99_ms, "{primitives:?}");
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 0);
         assert!(syncs(&directory.path().join("missing")).is_err());
+    }
+
+    #[test]
+    #[ignore = "asserts a time: scripts/test release"]
+    fn timed_the_measured_speeds_are_plausible() {
+        let primitives = primitives(tempfile::tempdir().unwrap().path()).unwrap();
+        // Bounds of plausibility: a signature takes between 1 µs and 10 ms, a byte between 0.01 ns and 1 µs.
+        assert!((100.0..1e6).contains(&primitives.ed25519_batch_per_cpu_second), "{primitives:?}");
+        assert!((0.001..100.0).contains(&primitives.blake3_gb_per_second), "{primitives:?}");
     }
 
     #[test]

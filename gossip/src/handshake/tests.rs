@@ -305,8 +305,8 @@ async fn a_known_address_may_always_begin_a_handshake() {
     until("the member is in", || b.handle.connected() == [member.id()]).await;
 }
 
-/// Opens 16 streams without naming a protocol; true if the peer disconnects.
-async fn is_disconnected(word: &'static str, seed: u8, to: &PeerAddr) -> bool {
+/// Opens 16 streams without naming a protocol; true if the peer disconnects within `limit`.
+async fn is_disconnected(word: &'static str, seed: u8, to: &PeerAddr, limit: Duration) -> bool {
     let config = SwarmConfig { admission: Arc::new(Claim(word)), ..config(seed, &[]) };
     let shared = Arc::new(Shared::new(config.keypair.public().to_peer_id(), Vec::new(), false, config.limits.clone()));
     let mut transport = transport(&config, 1_000, &shared).unwrap();
@@ -327,14 +327,21 @@ async fn is_disconnected(word: &'static str, seed: u8, to: &PeerAddr) -> bool {
         }
         muxer.poll_unpin(cx).map(|event| assert!(event.is_err(), "an address changed"))
     });
-    tokio::time::timeout(Duration::from_secs(2), end).await.is_ok()
+    tokio::time::timeout(limit, end).await.is_ok()
 }
 
 #[tokio::test]
 async fn another_peer_has_few_streams_and_a_member_many() {
     let b = start(config(2, &[])).await;
-    assert!(is_disconnected("", 9, &b.entry()).await);
-    assert!(!is_disconnected("member", 10, &b.entry()).await);
+    assert!(is_disconnected("", 9, &b.entry(), LIMIT).await);
+    assert!(!is_disconnected("member", 10, &b.entry(), Duration::from_secs(2)).await);
+}
+
+#[tokio::test]
+#[ignore = "asserts a time: scripts/test release"]
+async fn timed_another_peer_with_many_streams_is_disconnected_at_once() {
+    let b = start(config(2, &[])).await;
+    assert!(is_disconnected("", 9, &b.entry(), Duration::from_secs(2)).await);
 }
 
 /// Dozens of peers of another network connect: the application hears of one a second.

@@ -3,7 +3,7 @@
 
 use clap::Parser;
 use smt_fuzz::programs::{self, Measured, Meter, RATIO_MAX};
-use smt_fuzz::session::Session;
+use smt_fuzz::session::{Session, TIME_MAX};
 use smt_fuzz::{TARGETS, Target, corpus, seeds};
 use std::collections::VecDeque;
 use std::process::ExitCode;
@@ -115,7 +115,7 @@ fn one(wanted: &[&'static Target], input: &str) -> ExitCode {
         return ExitCode::from(2);
     };
     println!("{:?}", (target.read)(&input));
-    match Session::new(target, vec![input], 0) {
+    match Session::new(target, vec![input], 0, TIME_MAX) {
         Ok(session) => println!("{:?}", session.tally),
         Err(broken) => {
             println!("{broken}");
@@ -131,7 +131,7 @@ fn run(wanted: &[&'static Target], seed: u64, time: Duration) -> ExitCode {
     let broken = Mutex::new(Vec::new());
     let lock = |message| broken.lock().unwrap_or_else(PoisonError::into_inner).push(message);
     for target in wanted {
-        match Session::new(target, corpus::read(target.name), seed) {
+        match Session::new(target, corpus::read(target.name), seed, TIME_MAX) {
             Ok(session) => waiting.lock().unwrap_or_else(PoisonError::into_inner).push_back(session),
             Err(error) => lock(error.to_string()),
         }

@@ -79,6 +79,7 @@ pub fn written() -> impl Iterator<Item = String> {
 #[derive(Debug)]
 pub struct Meter {
     plain: (Trial, Address),
+    is_timed: bool,
 }
 
 impl Default for Meter {
@@ -86,7 +87,7 @@ impl Default for Meter {
         let mut trial = Trial::default();
         let additions = "(local.set $i (i32.add (local.get $i) (i32.const 1)))".repeat(1_000);
         let object = deploy(&mut trial, &Source::new(&[(WORK, &format!("(loop $l {additions} (br $l))"))]).module());
-        Meter { plain: (trial, object) }
+        Meter { plain: (trial, object), is_timed: true }
     }
 }
 
@@ -103,6 +104,12 @@ fn ns_per_fuel(trial: &Trial, work: impl Fn(&mut Trial) -> u64) -> f64 {
 }
 
 impl Meter {
+    /// A meter that measures only memory, and reports all ratios as zero. Times mean nothing unless all code is optimised.
+    #[must_use]
+    pub fn of_memory() -> Meter {
+        Meter { is_timed: false, ..Meter::default() }
+    }
+
     /// The plain loop's time for a unit of fuel, in one run, but at least [`PLAIN_NS_MIN`].
     #[must_use]
     pub fn plain_ns(&self) -> f64 {
@@ -122,6 +129,9 @@ impl Meter {
 
     /// Runs the work and the plain loop by turns, so that both meet the same conditions.
     fn ratio(&self, trial: &Trial, work: impl Fn(&mut Trial) -> u64) -> f64 {
+        if !self.is_timed {
+            return 0.0;
+        }
         let (mut best, mut plain) = (f64::MAX, f64::MAX);
         for run in 1..=RUNS_MAX {
             (best, plain) = (best.min(ns_per_fuel(trial, &work)), plain.min(self.plain_ns()));

@@ -8,8 +8,8 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
 
-/// Longest time for one input. The machine may be busy with other things.
-const TIME_MAX: Duration = Duration::from_secs(20);
+/// Longest time for one input in optimised code. The machine may be busy with other things.
+pub const TIME_MAX: Duration = Duration::from_secs(20);
 
 /// Most inputs that are altered further.
 const POOL_MAX: usize = 4096;
@@ -55,18 +55,24 @@ pub struct Session {
     pool: Vec<Vec<u8>>,
     known: BTreeSet<String>,
     random: Random,
+    time_max: Duration,
 }
 
 impl Session {
-    /// Runs the inputs of `corpus` as they are.
+    /// Runs the inputs of `corpus` as they are. No input of this session may take longer than `time_max`.
     ///
     /// # Errors
     /// [`Broken`].
-    pub fn new(target: &'static Target, corpus: Vec<Vec<u8>>, seed: u64) -> Result<Session, Box<Broken>> {
+    pub fn new(
+        target: &'static Target,
+        corpus: Vec<Vec<u8>>,
+        seed: u64,
+        time_max: Duration,
+    ) -> Result<Session, Box<Broken>> {
         // What targets share is made when one first needs it, and does not belong to the first input.
         drop(catch_unwind(|| (target.read)(&[])));
         let (pool, known) = (Vec::new(), BTreeSet::new());
-        let mut session = Session { target, tally: Tally::default(), pool, known, random: Random(seed) };
+        let mut session = Session { target, tally: Tally::default(), pool, known, random: Random(seed), time_max };
         for input in corpus {
             session.run(&input)?;
             session.pool.push(input);
@@ -111,7 +117,7 @@ impl Session {
                 input.len()
             )));
         }
-        if took > TIME_MAX {
+        if took > self.time_max {
             return Err(broken(format!("it takes {} s", took.as_secs())));
         }
         let tally = &mut self.tally;

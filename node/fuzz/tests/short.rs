@@ -4,16 +4,30 @@
 use smt_attacks::{Source, WORK, deep_stack};
 use smt_fuzz::memory::{most_held, scarce};
 use smt_fuzz::programs::{self, Measured, Meter};
-use smt_fuzz::session::Session;
+use smt_fuzz::session::{Session, TIME_MAX};
 use smt_fuzz::{TARGETS, corpus};
 use smt_ledger::objects::Trial;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::time::Duration;
+
+/// The limit against hangs, for one input.
+const LONG: Duration = Duration::from_secs(120);
 
 #[test]
 fn no_input_breaks_a_decoder() {
+    fuzz_decoders(LONG);
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_no_input_stalls_a_decoder() {
+    fuzz_decoders(TIME_MAX);
+}
+
+fn fuzz_decoders(time_max: Duration) {
     let mut broken = Vec::new();
     for target in TARGETS {
-        let outcome = Session::new(target, corpus::read(target.name), 7).and_then(|mut session| {
+        let outcome = Session::new(target, corpus::read(target.name), 7, time_max).and_then(|mut session| {
             // A corpus that nothing is taken of tests the first line of a decoder alone.
             assert!(session.tally.taken > 0, "{}: nothing is taken", target.name);
             (0..target.short).try_for_each(|_| session.step()).map(|()| session)
@@ -44,8 +58,7 @@ fn memory_given_back_counts_too() {
 }
 
 /// Measures cases, and fails with all that exceed a bound.
-fn measure(names: impl Iterator<Item = String>) -> Vec<Measured> {
-    let meter = Meter::default();
+fn measure(meter: &Meter, names: impl Iterator<Item = String>) -> Vec<Measured> {
     let all: Vec<Measured> = names.map(|name| meter.measure(&name).expect("the case exists")).collect();
     all.iter().for_each(|measured| println!("{measured}"));
     let broken: Vec<String> = all.iter().filter(|measured| !measured.is_bounded()).map(Measured::to_string).collect();
@@ -54,13 +67,29 @@ fn measure(names: impl Iterator<Item = String>) -> Vec<Measured> {
 }
 
 #[test]
-fn no_costly_program_takes_more_time_or_memory_than_it_pays_for() {
-    measure(programs::written());
+fn no_costly_program_takes_more_memory_than_it_pays_for() {
+    measure(&Meter::of_memory(), programs::written());
 }
 
 #[test]
-fn no_random_program_takes_more_time_or_memory_than_it_pays_for() {
-    let all = measure((0..60).map(|seed: u64| seed.to_string()));
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_no_costly_program_takes_more_time_than_it_pays_for() {
+    measure(&Meter::default(), programs::written());
+}
+
+#[test]
+fn no_random_program_takes_more_memory_than_it_pays_for() {
+    measure_random(&Meter::of_memory());
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_no_random_program_takes_more_time_than_it_pays_for() {
+    measure_random(&Meter::default());
+}
+
+fn measure_random(meter: &Meter) {
+    let all = measure(meter, (0..60).map(|seed: u64| seed.to_string()));
     let worked = all.iter().filter(|measured| measured.has_worked()).count();
     assert!(worked >= all.len() / 3, "only {worked} have used their fuel");
 }

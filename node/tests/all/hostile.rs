@@ -5,6 +5,7 @@
 
 use crate::support::join::{BALANCE, Home, Network, Running, SEED};
 use crate::support::net::{Endpoint, LONG, Net, Person, Rng, eventually, seed, turn};
+use crate::support::times::Times;
 use serde_json::{Value, json};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{GetSnapshot, MethodDef as _};
@@ -166,9 +167,20 @@ fn a_replica_that_serves_an_old_header_or_none_does_not_hold_its_shard_back() {
     }
 }
 
-/// A member of nine that answers every question with what does most harm, and claims the worst unasked.
 #[test]
-fn one_of_nine_that_claims_the_worst_holds_up_nobody() {
+#[ignore = "slow: scripts/test networks"]
+fn one_of_nine_that_claims_the_worst_stops_nobody() {
+    pay_beside_a_liar(Times::Unbounded);
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_one_of_nine_that_claims_the_worst_holds_up_nobody() {
+    pay_beside_a_liar(Times::Bounded);
+}
+
+/// A member of nine that answers every question with what does most harm, and claims the worst unasked.
+fn pay_beside_a_liar(times: Times) {
     const LIAR: usize = 4;
     let _turn = turn();
     let home = Home::made("1", 9, SEED, 1_000, "");
@@ -223,7 +235,7 @@ fn one_of_nine_that_claims_the_worst_holds_up_nobody() {
         stop.store(true, Ordering::Relaxed);
     });
     println!("payments beside a silent member and beside one that lies: {paid:?}");
-    assert!(paid[1] > paid[0] / 2, "{paid:?}");
+    assert!(times == Times::Unbounded || paid[1] > paid[0] / 2, "{paid:?}");
 }
 
 /// A header that was really signed, with more money in it.

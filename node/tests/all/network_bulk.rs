@@ -339,9 +339,10 @@ fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
 }
 
 /// Clients send one payment after another and wait for none, while the process stands still now and then: each payment is final in the end, or
-/// the node says why not.
+/// the node says why not. None may expire, which on a slow machine some would.
 #[test]
-fn payments_in_order_outlast_a_process_that_stands_still() {
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_payments_in_order_outlast_a_process_that_stands_still() {
     const EACH: u64 = 2_000;
     let _turn = turn();
     let mut process = Process::start(&["--shards", "1", "--rpc-port", "0"], |_| {});

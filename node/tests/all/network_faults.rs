@@ -1,12 +1,13 @@
 //! Replicas stop and restart while payments continue.
 
 use crate::support::net::{LONG, LONG_MS, Local, Person, Rng, eventually, node};
+use crate::support::times::Times;
 use smt_api::ErrorKind;
 use smt_api::methods::CallFaucet;
 use smt_api::schema::{Faucet, WaitFor};
 use smt_api::wire::Decimal;
 use smt_types::message::NodeId;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// Waits until the replica's own core and endpoint are where the rest of its shard is.
 fn caught_up(local: &Local, back: NodeId) {
@@ -24,7 +25,18 @@ fn caught_up(local: &Local, back: NodeId) {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn any_one_replica_may_stop_and_come_back() {
+    stop_each_replica(Times::Unbounded);
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_payments_stay_quick_while_any_one_replica_is_down() {
+    stop_each_replica(Times::Bounded);
+}
+
+fn stop_each_replica(times: Times) {
     let mut local = Local::start(3, 3, 300);
     let net = local.net.clone();
     let shards = net.shards();
@@ -59,8 +71,7 @@ fn any_one_replica_may_stop_and_come_back() {
             for (signed, wait) in [(&near, WaitFor::Final), (&out, WaitFor::Credited), (&into, WaitFor::Credited)] {
                 let begin = Instant::now();
                 net.endpoints.iter().find(|endpoint| endpoint.node != victim).unwrap().pay(signed, wait);
-                let took = begin.elapsed();
-                assert!(took < LONG / 4, "a payment took {took:?} with one replica down");
+                times.check("a payment with one replica down", begin.elapsed(), Duration::from_secs(15));
             }
             (seq, far_seq) = (seq + 2, far_seq + 1);
             (paid_near, paid_far, got) = (paid_near + 1, paid_far + 1, got + 1);

@@ -3,6 +3,7 @@
 use crate::network_programs::{module, object, publish};
 use crate::support::load::crashes;
 use crate::support::net::{Caller, Endpoint, LONG, Local, Net, Person, Process, Rng, eventually, node, seed, turn};
+use crate::support::times::Times;
 use ciborium::Value;
 use serde_json::json;
 use smt_api::methods;
@@ -152,7 +153,17 @@ fn kills_lose_no_money_message_or_scheduled_call() {
 }
 
 #[test]
-fn a_thousand_calls_at_one_time_do_not_hold_up_payments() {
+fn a_thousand_calls_at_one_time_all_run_beside_payments() {
+    pay_beside_a_thousand_calls(Times::Unbounded);
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_a_thousand_calls_at_one_time_do_not_hold_up_payments() {
+    pay_beside_a_thousand_calls(Times::Bounded);
+}
+
+fn pay_beside_a_thousand_calls(times: Times) {
     let local = Local::start(1, 3, 500);
     let (net, wallet) = (&local.net, tempfile::tempdir().unwrap());
     let (at, [alice, bob]) = (&net.endpoints[1], net.pair(ShardAddress::ROOT));
@@ -175,15 +186,10 @@ fn a_thousand_calls_at_one_time_do_not_hold_up_payments() {
         }
     });
     println!("all calls had run after {} ms", now_ms() - time);
-    for (name, times) in [("before", &mut before), ("meanwhile", &mut during)] {
-        times.sort();
-        println!(
-            "{name}: {} payments, median {:?}, slowest {:?}",
-            times.len(),
-            times.get(times.len() / 2),
-            times.last()
-        );
+    for (name, took) in [("before", &mut before), ("meanwhile", &mut during)] {
+        took.sort();
+        println!("{name}: {} payments, median {:?}, slowest {:?}", took.len(), took.get(took.len() / 2), took.last());
     }
-    assert!(during.len() >= 5, "payments become final between the calls");
+    assert!(times == Times::Unbounded || during.len() >= 5, "payments become final between the calls");
     assert_eq!(counts(at, &trader)[2], 1_000);
 }

@@ -4,6 +4,7 @@ use crate::bad_input::post;
 use crate::support::net::{
     self, Endpoint, LONG, LONG_MS, Local, Net, Person, Process, Rng, eventually, seed, turn, wire,
 };
+use crate::support::times::Times;
 use crate::wallet_private::user::User;
 use smt_api::methods::{GetAccountHistory, GetProof};
 use smt_api::schema::{self, Stage, WaitFor};
@@ -14,11 +15,11 @@ use smt_types::{Canonical, RealChecker, ReplicaIndex, SignedPayment, SnapshotHea
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-/// Prints a time beside its goal; fails only far beyond it, because a test machine may be busy.
-fn report(what: &str, took: Duration, goal: Duration) {
+/// Prints a time beside its goal. The bound is ten times the goal, because a test machine may be slow.
+fn report(times: Times, what: &str, took: Duration, goal: Duration) {
     let word = if took <= goal { "met" } else { "MISSED" };
     println!("{what}: {:.0} ms, goal {:.0} ms {word}", took.as_secs_f64() * 1e3, goal.as_secs_f64() * 1e3);
-    assert!(took <= goal * 10, "{what} took {took:?}, ten times the goal of {goal:?} and more");
+    times.check(what, took, goal * 10);
 }
 
 /// A request as any language would write it, without our client.
@@ -39,7 +40,18 @@ fn raw_submit(endpoint: &Endpoint, signed: &SignedPayment, wait: &str) -> serde_
 }
 
 #[test]
-fn payments_reach_their_stages_in_time() {
+#[ignore = "slow: scripts/test networks"]
+fn payments_reach_their_stages() {
+    pay_to_each_stage(Times::Unbounded);
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_payments_reach_their_stages_in_time() {
+    pay_to_each_stage(Times::Bounded);
+}
+
+fn pay_to_each_stage(times: Times) {
     let (turn, begin) = (turn(), Instant::now());
     let net = &Local::in_turn(turn, 3, 3, 1000).net;
     let epoch = Duration::from_millis(1000);
@@ -47,29 +59,29 @@ fn payments_reach_their_stages_in_time() {
     let shards = net.shards();
     let first = net.sign(net.person(shards[0], 0), 0, net.person(shards[0], 1), 10);
     net.endpoints[0].pay(&first, WaitFor::Certified);
-    report("start to first certified payment, in process", begin.elapsed(), Duration::from_secs(5));
+    report(times, "start to first certified payment, in process", begin.elapsed(), Duration::from_secs(5));
 
     // Typed client, inside one shard.
     let signed = net.sign(net.person(shards[0], 0), 1, net.person(shards[0], 1), 11);
     let begin = Instant::now();
     let submitted = net.endpoints[0].submit(&signed, WaitFor::Final, LONG_MS).unwrap();
-    report("typed client, final", begin.elapsed(), second);
+    report(times, "typed client, final", begin.elapsed(), second);
     net.check_final(&signed, &submitted);
     let submitted = net.endpoints[0].submit(&signed, WaitFor::Snapshotted, LONG_MS).unwrap();
-    report("typed client, snapshotted", begin.elapsed(), epoch + second);
+    report(times, "typed client, snapshotted", begin.elapsed(), epoch + second);
     assert_eq!(submitted.stage, Stage::Snapshotted);
 
     // Raw HTTP, at an endpoint of another shard.
     let signed = net.sign(net.person(shards[1], 0), 0, net.person(shards[1], 1), 12);
     let begin = Instant::now();
     let answer = raw_submit(&net.endpoints[0], &signed, "final");
-    report("raw HTTP, final", begin.elapsed(), second);
+    report(times, "raw HTTP, final", begin.elapsed(), second);
     assert_eq!(answer["id"], "x", "{answer}");
     assert_eq!(answer["result"]["id"], signed.payment.id().to_string(), "{answer}");
     let receipt = hex::decode(answer["result"]["receipt"].as_str().unwrap_or_else(|| panic!("{answer}"))).unwrap();
     assert_eq!(net.verify(&receipt).unwrap().payment(), &signed);
     let answer = raw_submit(&net.endpoints[0], &signed, "snapshotted");
-    report("raw HTTP, snapshotted", begin.elapsed(), epoch + second);
+    report(times, "raw HTTP, snapshotted", begin.elapsed(), epoch + second);
     assert_eq!(answer["result"]["stage"], "snapshotted", "{answer}");
 
     // Across shards, every ordered pair.
@@ -81,7 +93,7 @@ fn payments_reach_their_stages_in_time() {
             let signed = net.sign(payer, seq, payee, 13);
             let begin = Instant::now();
             let submitted = entry.submit(&signed, WaitFor::Credited, LONG_MS).unwrap();
-            report(&format!("from shard {from} to shard {to}, credited"), begin.elapsed(), epoch * 2 + second);
+            report(times, &format!("from shard {from} to shard {to}, credited"), begin.elapsed(), epoch * 2 + second);
             assert_eq!(submitted.stage, Stage::Credited);
         }
     }
@@ -243,7 +255,17 @@ fn many_ask_one_faucet_at_once() {
 }
 
 #[test]
-fn the_binary_takes_payments_within_seconds() {
+fn the_binary_takes_payments() {
+    pay_at_the_binary(Times::Unbounded);
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_the_binary_takes_payments_within_seconds() {
+    pay_at_the_binary(Times::Bounded);
+}
+
+fn pay_at_the_binary(times: Times) {
     let _turn = turn();
     let mut process = Process::start(&["--rpc-port", "0"], |_| {});
     let line = process.ready();
@@ -252,7 +274,7 @@ fn the_binary_takes_payments_within_seconds() {
     let shards = net.shards();
     let signed = net.sign(net.person(shards[0], 0), 0, net.person(shards[0], 1), 1);
     net.endpoints[0].submit(&signed, WaitFor::Certified, LONG_MS).unwrap();
-    report("process start to first certified payment", process.started.elapsed(), Duration::from_secs(5));
+    report(times, "process start to first certified payment", process.started.elapsed(), Duration::from_secs(5));
     println!("process start to printed keys and URLs: {:.0} ms", printed.as_secs_f64() * 1e3);
     assert_eq!(line["resumed"], false);
     assert_eq!(line["rpc"].as_array().unwrap().len(), 9);
@@ -263,15 +285,15 @@ fn the_binary_takes_payments_within_seconds() {
         let signed = net.sign(net.person(*shard, 1), 0, net.person(shards[0], 2), 9);
         let begin = Instant::now();
         let answer = raw_submit(&net.endpoints[8], &signed, "final");
-        report("raw HTTP to the binary, final", begin.elapsed(), Duration::from_secs(1));
+        report(times, "raw HTTP to the binary, final", begin.elapsed(), Duration::from_secs(1));
         let receipt = hex::decode(answer["result"]["receipt"].as_str().unwrap_or_else(|| panic!("{answer}"))).unwrap();
         assert_eq!(net.verify(&receipt).unwrap().payment(), &signed);
     }
     let user = User::with_seed(net.endpoints[3].client.url(), line["keys"][5]["seed"].as_str().unwrap());
     let begin = Instant::now();
     user.done(&format!("send KEY --to {} --amount 1234 --wait final", net.people[6].text()));
-    report("wallet as a process, final", begin.elapsed(), Duration::from_secs(1));
+    report(times, "wallet as a process, final", begin.elapsed(), Duration::from_secs(1));
     let took = process.stop(Signal::INT);
-    assert!(took <= Duration::from_secs(10), "a graceful stop took {took:?}");
-    report("graceful stop", took, Duration::from_secs(5));
+    times.check("a graceful stop", took, Duration::from_secs(10));
+    report(times, "graceful stop", took, Duration::from_secs(5));
 }

@@ -3,6 +3,7 @@
 use crate::support::dropsync;
 use crate::support::join::{BALANCE, Home, Network, Running, SEED, pay};
 use crate::support::net::{LONG, Net, Person, Process, node, smt, turn};
+use crate::support::times::Times;
 use smt_api::schema::WaitFor;
 use smt_genesis::{AddressBook, load_account};
 use smt_harness::{Signal, output};
@@ -35,6 +36,16 @@ fn refused(command: Command, words: &[&str]) {
 
 #[test]
 fn payments_go_on_through_kill_restart_and_stop() {
+    kill_restart_and_stop(Times::Unbounded);
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_replicas_stop_within_seconds() {
+    kill_restart_and_stop(Times::Bounded);
+}
+
+fn kill_restart_and_stop(times: Times) {
     let _turn = turn();
     let home = Home::new("1", SEED);
     let root = ShardAddress::ROOT;
@@ -73,7 +84,7 @@ fn payments_go_on_through_kill_restart_and_stop() {
     for (signal, node) in [(Signal::TERM, first), (Signal::INT, second), (Signal::TERM, third)] {
         let process = &mut network.running.get_mut(&node).unwrap().process;
         let took = process.stop(signal);
-        assert!(took <= STOP, "a graceful stop took {took:?}");
+        times.check("a graceful stop", took, STOP);
         println!("{signal:?} to {node}: stopped in {} ms", took.as_millis());
     }
 

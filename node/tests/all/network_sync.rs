@@ -3,7 +3,8 @@
 use crate::pruning::{retain, wait_pruned};
 use crate::support::dropsync::Disk;
 use crate::support::join::{BALANCE, Home, Network, Running, SEED, meshed, pay};
-use crate::support::net::{Caller, Endpoint, LONG, Process, eventually, smt, turn};
+use crate::support::net::{Caller, Endpoint, LONG, LONG_MS, Process, eventually, smt, turn};
+use crate::support::times::Times;
 use serde_json::json;
 use smt_api::ErrorKind;
 use smt_api::methods::{GetActivity, GetOperations, GetProof};
@@ -232,7 +233,18 @@ fn two_live_nodes_with_one_consensus_key_both_stop_voting() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_follower_serves_proofs_and_passes_payments_on() {
+    serve_as_a_follower(Times::Unbounded);
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_neither_strangers_nor_a_hanging_replica_delay_a_follower() {
+    serve_as_a_follower(Times::Bounded);
+}
+
+fn serve_as_a_follower(times: Times) {
     let _turn = turn();
     let home = Home::paced("3", SEED, 150);
     let nodes = home.nodes();
@@ -290,6 +302,10 @@ fn a_follower_serves_proofs_and_passes_payments_on() {
         let account = shown.verify(&header, &bob.address).unwrap().account().unwrap();
         if account.balance.0 == BALANCE + 3 { Ok(()) } else { Err(format!("{account:?}")) }
     });
+    // Where bounds on time apply, the first attempt to read has to succeed.
+    let read_far = || drop(eventually("a distant account", times.limit(Duration::ZERO), || endpoint.account(&far)));
+    let limit_ms = |bound_ms: u32| if times == Times::Bounded { bound_ms } else { LONG_MS };
+
     // Neither strangers who wait at every replica for what never comes, nor clients of its own who do, take its places.
     let peers: Vec<PeerAddr> = network.running.values().map(|running| running.peer.parse().unwrap()).collect();
     let strangers = Strangers::come(&home, &peers);
@@ -299,9 +315,9 @@ fn a_follower_serves_proofs_and_passes_payments_on() {
         let waiting: Vec<_> = waiting.collect();
         strangers.wait();
         for _ in 0..20 {
-            endpoint.account(&far).unwrap();
+            read_far();
         }
-        endpoint.submit(&net.sign(&far, 1, &alice, 1), WaitFor::Final, 5_000).unwrap();
+        endpoint.submit(&net.sign(&far, 1, &alice, 1), WaitFor::Final, limit_ms(5_000)).unwrap();
         for client in waiting {
             let error = client.join().unwrap().unwrap_err();
             assert!([Some(ErrorKind::Timeout), Some(ErrorKind::Expired)].contains(&error.kind()), "{error}");
@@ -318,9 +334,9 @@ fn a_follower_serves_proofs_and_passes_payments_on() {
     hanging.signal(Signal::STOP);
     // The follower has room for two requests to each replica.
     for _ in 0..2 {
-        endpoint.account(&far).unwrap();
+        read_far();
     }
-    endpoint.submit(&net.sign(&far, 2, &alice, 1), WaitFor::Final, 20_000).unwrap();
+    endpoint.submit(&net.sign(&far, 2, &alice, 1), WaitFor::Final, limit_ms(20_000)).unwrap();
     hanging.signal(Signal::CONT);
     // Started again, it goes on from its own store, by the addresses that it has kept.
     follower.process.kill();

@@ -8,3 +8,4 @@ pub mod paynode;
 pub mod preload;
 pub mod prover;
 pub mod socket;
+pub mod times;

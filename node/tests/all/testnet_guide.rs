@@ -18,7 +18,7 @@ use std::io::Write as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use std::{env, fs};
 use tempfile::TempDir;
 
@@ -180,17 +180,6 @@ fn check_secrets_stay(owner: &Person, everybody: &[&Person]) {
     }
 }
 
-/// Every new client asks for the genesis, so the node must not check the network's own key for each.
-fn check_genesis_is_cheap(replica: &Endpoint) {
-    let time = |_| {
-        let began = Instant::now();
-        replica.client.call_value("smt_getGenesis", serde_json::json!({})).unwrap();
-        began.elapsed()
-    };
-    let quickest = (0..20).map(time).min().unwrap();
-    assert!(quickest < Duration::from_millis(30), "{quickest:?}");
-}
-
 #[test]
 fn three_operators_found_a_testnet_and_a_stranger_uses_it() {
     let _turn = turn();
@@ -204,7 +193,6 @@ fn three_operators_found_a_testnet_and_a_stranger_uses_it() {
         probe::wait_ready(url, LONG).unwrap();
     }
     assert!(replicas.iter().all(|replica| replica.info().unwrap().faucet.is_none()));
-    check_genesis_is_cheap(&replicas[0]);
 
     let shard = ShardAddress::new(1, 2).unwrap();
     let friend = net::Person { prefix: Hrp::Test, ..net::Person::new(load_account(1, shard, 0), 1) };

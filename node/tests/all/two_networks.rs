@@ -1,6 +1,7 @@
 //! Two development networks side by side, and the other features of `smt-node dev`.
 
 use crate::support::net::{LONG, LONG_MS, PROGRAM, Process, turn};
+use crate::support::times::Times;
 use smt_api::schema::WaitFor;
 use smt_harness::Signal;
 use std::collections::BTreeSet;
@@ -30,7 +31,18 @@ fn takes_a_payment(line: &serde_json::Value, seq: u64) -> Duration {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn two_networks_run_side_by_side() {
+    run_two_networks(Times::Unbounded);
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_two_networks_stop_within_seconds() {
+    run_two_networks(Times::Bounded);
+}
+
+fn run_two_networks(times: Times) {
     let _turn = turn();
     // Default ports: the second takes the next free ones.
     let mut first = Process::start(&["--seed", "1"], |_| {});
@@ -60,7 +72,7 @@ fn two_networks_run_side_by_side() {
     for process in [&mut first, &mut second] {
         let took = process.stop(Signal::INT);
         println!("stopped in {} ms", took.as_millis());
-        assert!(took <= STOP, "a graceful stop took {took:?}");
+        times.check("a graceful stop", took, STOP);
     }
 }
 

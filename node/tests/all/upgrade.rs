@@ -5,6 +5,7 @@
 use crate::support::join::{Home, Network, Running};
 use crate::support::load::Load;
 use crate::support::net::{LONG, Net, PROGRAM, Rng, eventually, seed, turn};
+use crate::support::times::Times;
 use smt_api::schema::Readiness;
 use smt_genesis::load_account;
 use smt_harness::home::name;
@@ -101,7 +102,18 @@ fn upgrade(root: &Path, network: &mut Network) -> Vec<Duration> {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn the_guide_upgrades_replicas_one_after_another_while_payments_go_on() {
+    upgrade_under_load(Times::Unbounded);
+}
+
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_an_upgrade_pauses_payments_no_longer_than_a_restart() {
+    upgrade_under_load(Times::Bounded);
+}
+
+fn upgrade_under_load(times: Times) {
     let _turn = turn();
     let home = Home::empty("1", 3);
     let (root, bin) = (home.dir.path(), below(home.dir.path(), "/usr/local/bin"));
@@ -134,7 +146,7 @@ fn the_guide_upgrades_replicas_one_after_another_while_payments_go_on() {
     let pause = moments.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap();
     let restart = *restarts.iter().max().unwrap();
     println!("{} payments; longest pause {pause:?}, longest restart {restart:?} of {restarts:?}", load.finals());
-    assert!(pause <= restart + MARGIN, "payments paused for {pause:?}, the longest restart took {restart:?}");
+    times.check("the longest pause of payments", pause, restart + MARGIN);
 
     load.check_kept(&net, 10);
     load.finish(&net);

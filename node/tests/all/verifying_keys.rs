@@ -1,8 +1,8 @@
 //! Networks of value with a key for proofs: it is in their genesis, clients can get it, and keys that permit forgery
 //! are refused. The tests make proofs with the key's secrets, which no real ceremony reveals.
 
-use crate::support::join::Home;
-use crate::support::net::run;
+use crate::support::join::{Home, Network};
+use crate::support::net::{run, turn};
 use crate::trapdoor::Trapdoor;
 use ark_serialize::CanonicalSerialize as _;
 use smt_genesis::{LightKey, NetworkKey, NetworkKeyError, Trust};
@@ -12,6 +12,7 @@ use smt_types::{Canonical as _, Genesis, NetworkKind, Purpose, ShardAddress};
 use smt_verify::{Opening, PROOF_BYTES, ProofFile, Refused, State};
 use smt_wallet::network::genesis_hash;
 use std::fs;
+use std::time::{Duration, Instant};
 
 /// The built-in key, as in the folder of such keys: with its hash behind it.
 const DEVELOPMENT: &[u8] = include_bytes!("../../../zk/verify/keys/step-3-3-2.vk");
@@ -255,4 +256,26 @@ fn a_network_is_made_for_a_key() {
     let genesis = Genesis::from_bytes(&fs::read(path("net/genesis.bin")).unwrap(), 1 << 20).unwrap();
     assert_eq!(fs::read(path("net/light.key")).unwrap(), key.concat());
     assert_eq!(genesis.purpose, Purpose::Proven(key));
+}
+
+/// Every new client asks for the genesis, so the node must not check the network's own key for each.
+#[test]
+#[ignore = "asserts a time: scripts/test release"]
+fn timed_a_genesis_with_a_key_is_cheap_to_serve() {
+    let _turn = turn();
+    let home = Home::empty("3", 3);
+    fs::write(home.path("key"), Trapdoor::new(1).bytes()).unwrap();
+    let address = smt_genesis::load_account(77, ShardAddress::ROOT, 0).public().address();
+    let address = address.to_bech32(smt_types::address::Hrp::Main);
+    home.found(&format!("verifying_key = \"key\"\n[accounts]\n{address} = 1000"));
+    let first = home.nodes()[0];
+    let network = Network::among(&home, |node| *node == first, |_, _| {});
+    let replica = network.endpoints().remove(0);
+    let time = |_| {
+        let began = Instant::now();
+        replica.client.call_value("smt_getGenesis", serde_json::json!({})).unwrap();
+        began.elapsed()
+    };
+    let quickest = (0..20).map(time).min().unwrap();
+    assert!(quickest < Duration::from_millis(30), "{quickest:?}");
 }

@@ -117,6 +117,17 @@ fn assert_stack_is_level(operands: &str, result: &str, text: &str) {
 
 #[test]
 fn no_instruction_grows_the_stack() {
+    run_every_instruction();
+}
+
+/// The release is compiled with other settings than the gate, so it needs the same check.
+#[test]
+#[ignore = "checks the optimised build: scripts/test release"]
+fn timed_no_instruction_grows_the_stack_in_the_release() {
+    run_every_instruction();
+}
+
+fn run_every_instruction() {
     for (types, operands, result, names) in TYPED {
         for (ty, name) in types.split(' ').flat_map(|ty| names.split(' ').map(move |name| (ty, name))) {
             let has_offset = name.starts_with("load") || name.starts_with("store");
@@ -139,8 +150,9 @@ fn no_instruction_grows_the_stack() {
 /// No list of programs is sure to reach every path of every handler, so this reads their machine code. They are not generic, so the node
 /// links the same code.
 #[test]
-#[cfg(all(target_arch = "x86_64", target_os = "linux", not(debug_assertions)))]
-fn every_handler_jumps_to_the_next() {
+#[cfg(all(target_arch = "x86_64", target_os = "linux"))]
+#[ignore = "checks the optimised build: scripts/test release"]
+fn timed_every_handler_jumps_to_the_next() {
     /// Functions that end a run, or only help a handler.
     const WITHOUT_JUMP: [&str; 3] = ["trap", "memory_copy_within", "memory_grow_outline"];
     /// Each calls one function through a pointer, which is no handler: it copies values, or asks the limiter.
