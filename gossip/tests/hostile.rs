@@ -78,6 +78,7 @@ async fn under(
 const LONG: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "slow: scripts/test networks"]
 async fn every_attack_ends_and_nobody_else_notices() {
     let (victim, mut events) = member(1).await;
     let (friend, _heard) = member(2).await;

@@ -222,6 +222,7 @@ fn panics() -> usize {
 
 /// Every row at an endpoint of the payer's own shard and at one of another, which forwards it.
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn requests() {
     let (turn, panics_before) = (turn(), panics());
     let mut rng = Rng(seed("requests", 41));
@@ -467,6 +468,7 @@ enum Damage {
 /// Damages one file after another of one replica's stopped store: the start is refused, naming the store as corrupt. With the store
 /// as it was, everything is there again.
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn corrupted_store() {
     let _turn = turn();
     let kept = Kept::new();

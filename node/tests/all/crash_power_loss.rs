@@ -6,6 +6,7 @@ use crate::support::net::{LONG, Net, Process, Rng, seed, turn};
 use std::os::unix::process::ExitStatusExt as _;
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn power_losses_lose_nothing() {
     let _turn = turn();
     let rng = Rng(seed("power_losses_lose_nothing", 5));
@@ -19,6 +20,7 @@ const SYNCS: usize = 150;
 /// The process dies in a sync that was chosen beforehand, by turns before it has done anything and when it is done. The first ones are those
 /// that make the stores.
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn power_losses_around_chosen_syncs_lose_nothing() {
     let _turn = turn();
     let mut rng = Rng(seed("power_losses_around_chosen_syncs_lose_nothing", 6));

@@ -5,6 +5,7 @@ use crate::support::load::{crash_cycles, crashes};
 use crate::support::net::{Rng, seed, turn};
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn kills_lose_nothing() {
     let _turn = turn();
     let rng = Rng(seed("kills_lose_nothing", 20));

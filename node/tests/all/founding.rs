@@ -71,6 +71,7 @@ fn the_commands_explain_a_network_and_refuse_what_does_not_fit() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn replicas_and_whole_shards_start_days_apart() {
     let _turn = turn();
     let home = Home::empty("3", 3);

@@ -138,6 +138,7 @@ impl Attacker {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_replica_that_serves_an_old_header_or_none_does_not_hold_its_shard_back() {
     let _turn = turn();
     let home = Home::new("3", SEED);

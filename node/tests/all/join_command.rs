@@ -70,6 +70,7 @@ fn a_stranger_joins_with_url_and_hash_and_the_same_follower_asks_for_a_seat() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_faucet_behind_a_proxy_keeps_its_limits_across_a_kill_and_says_when_it_is_drained() {
     let _turn = turn();
     // The limits end at midnight, which must not fall into the test.

@@ -51,6 +51,7 @@ fn an_account_is_audited_in_a_network_of_one_shard() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn spent_money_cannot_be_shown_under_a_later_date() {
     let local = Local::start(3, 3, 300);
     let (net, first) = (&local.net, &local.net.endpoints[0]);
@@ -98,6 +99,7 @@ fn spent_money_cannot_be_shown_under_a_later_date() {
 
 /// The replicas run twice from one genesis, so their keys sign two histories.
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_later_state_that_lacks_a_payment_of_the_earlier_one_is_refused() {
     let local = Local::start(3, 3, 300);
     let (net, first) = (&local.net, &local.net.endpoints[0]);

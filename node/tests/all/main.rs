@@ -1,7 +1,16 @@
 //! Tests of the node from outside. They form one program, because each further one would have to link the node, RocksDB
 //! and libp2p again.
 //!
-//! `cargo test --release --workspace --test node -- network_sync` runs the tests of one file.
+//! | a test that is | belongs to |
+//! | --- | --- |
+//! | not ignored | the gate |
+//! | ignored, and named `timed_…` | the suite `release`, which alone asserts upper bounds on time |
+//! | ignored, and named `child_process_…` | another test, which starts it |
+//! | ignored otherwise | the suite `networks` |
+//!
+//! A test that starts more than a handful of replicas also needs its weight in `.config/nextest.toml`.
+//!
+//! `cargo nextest run -p smt-node --run-ignored all network_sync` runs the tests of one file.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,

@@ -24,6 +24,7 @@ fn total(activity: &Activity, of: fn(&ActivityStep) -> Decimal<u64>) -> u64 {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn any_node_lists_payments_operations_and_objects_of_all_shards() {
     let mut local = Local::start(3, 3, 500);
     let (net, shards) = (local.net.clone(), local.net.shards());

@@ -45,6 +45,7 @@ fn pay_all(net: &Net, payments: &[SignedPayment], entry: &Endpoint) {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn ten_thousand_payments_keep_the_supply() {
     let mut rng = Rng(seed("ten_thousand_payments_keep_the_supply", 10));
     let net = &Local::start(3, 3, 500).net;

@@ -75,6 +75,7 @@ fn at(told: &BTreeMap<(String, Option<String>), BTreeSet<String>>, stage: &str) 
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_call_of_many_keeps_its_order_and_refuses_only_what_is_wrong() {
     let net = &Local::start(3, 3, 300).net;
     let shards = net.shards();
@@ -160,6 +161,7 @@ fn a_call_of_many_keeps_its_order_and_refuses_only_what_is_wrong() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn stages_are_told_in_chunks_once_each() {
     let net = &Local::start(3, 3, 300).net;
     let (here, other) = (net.shards()[0], net.shards()[1]);
@@ -231,6 +233,7 @@ fn resident_mib() -> u64 {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_flood_is_answered_payment_by_payment_and_the_replica_goes_on() {
     const SUBMISSIONS: usize = 200_000;
     /// Payments on their way at once are more than the replica takes.
@@ -412,6 +415,7 @@ fn timed_payments_in_order_outlast_a_process_that_stands_still() {
 
 /// A payer's payments go through an endpoint of another shard, more at a time than may wait there: later ones do not keep out earlier ones.
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn payments_in_order_pass_through_another_shard() {
     const COUNT: u64 = 200;
     let net = &Local::start(3, 3, 1000).net;

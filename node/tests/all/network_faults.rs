@@ -99,6 +99,7 @@ fn stop_each_replica(times: Times) {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn two_stopped_stall_with_a_retryable_error_until_one_is_back() {
     let mut local = Local::start(3, 3, 300);
     let net = local.net.clone();
@@ -151,6 +152,7 @@ fn two_stopped_stall_with_a_retryable_error_until_one_is_back() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_whole_shard_may_stop_and_come_back() {
     let mut local = Local::start(3, 3, 300);
     let net = local.net.clone();

@@ -25,6 +25,7 @@ fn goes_on(net: &Net, open: u32) -> GlobalCut {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn cuts_go_on_without_a_replica_of_each_shard_and_without_a_shard() {
     let _turn = turn();
     let home = Home::new("3", SEED);
@@ -64,6 +65,7 @@ fn cuts_go_on_without_a_replica_of_each_shard_and_without_a_shard() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn every_node_shows_every_triangle() {
     let _turn = turn();
     let mut process = Process::start(&["--rpc-port", "0", "--shards", "9", "--epoch-ms", "2000"], |_| {});

@@ -6,6 +6,7 @@ use smt_genesis::load_account;
 use smt_types::ShardAddress;
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn nine_processes_find_each_other_through_one_and_again_without_it() {
     let _turn = turn();
     let (home, nodes, mut network, net) = meshed("3");

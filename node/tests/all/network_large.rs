@@ -10,6 +10,7 @@ use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Genesis, ShardAddress};
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn distant_shards_of_729_find_and_pay_each_other() {
     let _turn = turn();
     let home = Home::empty("729", 3);
@@ -47,6 +48,7 @@ fn distant_shards_of_729_find_and_pay_each_other() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn requests_reach_a_shard_whose_partner_is_dead() {
     let _turn = turn();
     let home = Home::new("27", SEED);

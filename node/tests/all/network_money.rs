@@ -48,6 +48,7 @@ fn expect<T: PartialEq + std::fmt::Debug>(wanted: T, look: impl Fn() -> T) {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
     let mut local = Local::start(3, 3, 250);
     let (net, wallet) = (&local.net, tempfile::tempdir().unwrap());
@@ -102,6 +103,7 @@ fn counts(endpoint: &Endpoint, trader: &AddressText) -> [u64; 6] {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn kills_lose_no_money_message_or_scheduled_call() {
     let _turn = turn();
     let mut rng = Rng(seed("kills_lose_no_money_message_or_scheduled_call", 3));

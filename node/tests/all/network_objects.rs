@@ -26,6 +26,7 @@ fn history(endpoint: &Endpoint, object: &AddressText) -> Vec<(u64, Hex32, Option
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn all_users_add_to_one_number_while_a_replica_is_away() {
     const CALLS: usize = 12;
     let mut local = Local::start(3, 3, 500);
@@ -73,6 +74,7 @@ fn all_users_add_to_one_number_while_a_replica_is_away() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn an_operation_runs_once_and_its_effect_can_be_proven() {
     let local = Local::start(3, 3, 300);
     let (net, mut rng) = (&local.net, Rng(seed("an_operation_runs_once_and_its_effect_can_be_proven", 2)));
@@ -182,6 +184,7 @@ fn follow(endpoint: &Endpoint, object: &AddressText, from: u64, count: usize) ->
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_subscriber_that_comes_back_misses_nothing() {
     let local = Local::start(3, 3, 300);
     let (net, mut rng) = (&local.net, Rng(seed("a_subscriber_that_comes_back_misses_nothing", 4)));

@@ -105,6 +105,7 @@ fn pay_to_each_stage(times: Times) {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_receipt_verifies_offline_and_no_flipped_bit_does() {
     let net = &Local::start(3, 3, 300).net;
     let shards = net.shards();
@@ -159,6 +160,7 @@ fn proven(net: &Net, endpoint: &Endpoint, person: &Person) -> (u64, u64) {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn every_endpoint_serves_every_shard() {
     let mut rng = Rng(seed("every_endpoint_serves_every_shard", 3));
     let net = &Local::start(3, 3, 300).net;

@@ -215,6 +215,7 @@ fn talker() -> Source {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn no_method_topic_or_peer_request_shows_a_private_channel_to_a_stranger() {
     let _turn = turn();
     let home = Home::made("3", 3, SEED, 1_000, "--closed");

@@ -73,8 +73,9 @@ fn watch(mut socket: Socket, last: &OnceLock<Value>) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_live_upgrade_converts_all_names_while_people_watch() {
-    // SMT_NAMES=100000 for the figure in benches/RESULTS.md.
+    // The figure in benches/RESULTS.md needs SMT_NAMES=100000 and the flags `--release -- --ignored`.
     let names: usize = std::env::var("SMT_NAMES").map_or(2_000, |text| text.parse().unwrap());
     let local = Local::start(1, 3, 500);
     let (net, wallet) = (&local.net, tempfile::tempdir().unwrap());

@@ -19,6 +19,7 @@ use std::time::Duration;
 const HOUR: Duration = Duration::from_secs(3600);
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_proof_reaches_every_replica_and_shows_accounts() {
     let mut local = Local::start(3, 3, 1000);
     let net = local.net.clone();
@@ -116,6 +117,7 @@ fn is_proven(shards: u16, replicas: u8, epoch_ms: u32) -> (Local, Prover, Vec<Sn
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn twenty_seven_shards_are_proven() {
     // Shorter epochs of 81 replicas overload two busy cores.
     is_proven(27, 3, 16_000);
@@ -128,11 +130,13 @@ fn one_shard_is_proven() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn shards_of_nine_replicas_are_proven() {
     is_proven(3, 9, 1500);
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn nine_shards_are_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what_it_knows() {
     let (mut local, prover, old) = is_proven(9, 3, 1000);
     let net = local.net.clone();
@@ -189,6 +193,7 @@ fn nine_shards_are_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_prover_rests_until_anything_changes() {
     let mut local = Local::start(3, 3, 300);
     let net = local.net.clone();
@@ -222,6 +227,7 @@ fn a_prover_rests_until_anything_changes() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_follower_gets_proofs_and_a_late_replica_does_not_wait_for_a_dead_shard() {
     let _turn = turn();
     let home = Home::new("3", SEED);
@@ -255,6 +261,7 @@ fn a_follower_gets_proofs_and_a_late_replica_does_not_wait_for_a_dead_shard() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn networks_without_proofs_say_why() {
     let local = Local::start(1, 27, 4000);
     let answer = local.net.endpoints[0].client.call::<methods::GetGlobalProof>(&Empty {});

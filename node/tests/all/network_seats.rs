@@ -223,6 +223,7 @@ fn launch(mut command: Command, home: &Home) -> Running {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_lost_disk_is_replaced_under_load_and_the_shard_bears_the_next_failure() {
     let _turn = turn();
     let mut site = Site::development("3", "300");
@@ -266,6 +267,7 @@ fn a_lost_disk_is_replaced_under_load_and_the_shard_bears_the_next_failure() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
     let _turn = turn();
     let [alice, bob] = [1, 2].map(|seed| Person::new(SecretKey::from_seed([seed; 32]), 0));
@@ -322,6 +324,7 @@ fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     let _turn = turn();
     let mut site = Site::development("1", "200");
@@ -386,6 +389,7 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn provers_snapshots_and_checks_that_come_late_follow_all_hand_overs() {
     let _turn = turn();
     let mut site = Site::development("3", "300");

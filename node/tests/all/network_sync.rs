@@ -102,6 +102,7 @@ fn wait_silent(endpoint: &Endpoint, words: &str) -> NodeInfo {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_new_replica_takes_the_state_of_its_shard_and_votes() {
     let _turn = turn();
     let home = Home::paced("3", SEED, 150);
@@ -350,6 +351,7 @@ fn serve_as_a_follower(times: Times) {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_snapshot_is_exported_checked_and_started_from() {
     let _turn = turn();
     let home = Home::new("1", SEED);

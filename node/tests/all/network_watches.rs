@@ -127,6 +127,7 @@ fn getter_that_reads_the_time_follows_it() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn subscriptions_sleep_until_something_changes_in_any_shard() {
     let local = Local::start(3, 3, 500);
     let (net, shards) = (&local.net, local.net.shards());

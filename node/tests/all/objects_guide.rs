@@ -73,6 +73,7 @@ pub fn is_as(expected: &str, found: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn everything_printed_in_the_guide_to_objects_works() {
     smt_fixtures::prepare_compiler();
     let local = Local::start(1, 3, 500);

@@ -122,6 +122,7 @@ fn a_follower_with_a_fast_clock_is_not_behind_for_long() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_full_disk_is_waited_out() {
     const MIB: u64 = 1 << 20;
     let _turn = turn();

@@ -109,6 +109,7 @@ fn what_is_gone_is_said_to_be_and_the_rest_answers_as_before() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn kills_while_epochs_are_deleted_leave_a_whole_store() {
     let _turn = turn();
     let mut rng = Rng(seed("kills_while_epochs_are_deleted_leave_a_whole_store", 5));

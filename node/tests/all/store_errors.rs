@@ -105,7 +105,7 @@ fn a_second_handle_is_refused_and_the_holder_named() {
     // Another process.
     let child = || {
         let output = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "store_errors::child", "--include-ignored", "--nocapture"])
+            .args(["--exact", "store_errors::child_process_opens_a_store", "--include-ignored", "--nocapture"])
             .env("STORE_DIR", dir.path())
             .output()
             .unwrap();
@@ -117,9 +117,10 @@ fn a_second_handle_is_refused_and_the_holder_named() {
     open(dir.path()).unwrap();
 }
 
+/// Without `STORE_DIR`, it does nothing.
 #[test]
 #[ignore = "started by another test as a process of its own"]
-fn child() {
+fn child_process_opens_a_store() {
     let Some(dir) = std::env::var_os("STORE_DIR") else {
         return;
     };

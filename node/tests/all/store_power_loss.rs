@@ -65,10 +65,10 @@ fn ack(n: u64) {
     out.flush().unwrap();
 }
 
-/// The processes under test. `STORE_CHILD` says which.
+/// The processes under test. `STORE_CHILD` says which; without it, this does nothing.
 #[test]
 #[ignore = "started by the other tests as a process of its own"]
-fn child() {
+fn child_process_writes_to_a_store() {
     let (Ok(role), Some(dir)) = (std::env::var("STORE_CHILD"), std::env::var_os("STORE_DIR")) else {
         return;
     };
@@ -136,7 +136,7 @@ fn failing(store: &Store, first: u64) {
 fn spawn(disk: &Disk, role: &str, kill_at: Option<u64>) -> Child {
     let mut command = Command::new(std::env::current_exe().unwrap());
     command
-        .args(["--exact", "store_power_loss::child", "--include-ignored", "--nocapture"])
+        .args(["--exact", "store_power_loss::child_process_writes_to_a_store", "--include-ignored", "--nocapture"])
         .env("STORE_CHILD", role)
         .env("STORE_DIR", disk.dir())
         .env("STORE_FAIL", disk.fail_flag())
@@ -168,6 +168,7 @@ fn kill_after(mut child: Child, acks: u64) -> u64 {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn what_was_synced_survives_every_power_loss() {
     let disk = Disk::new();
     let mut before = 0;
@@ -224,11 +225,13 @@ fn lose_power_in_every_sync(runs: u64) {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_power_loss_at_any_sync_of_creation_leaves_a_store_or_none() {
     lose_power_in_every_sync(0);
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_power_loss_at_any_sync_of_recovery_loses_nothing() {
     lose_power_in_every_sync(2);
 }

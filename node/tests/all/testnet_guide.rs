@@ -181,6 +181,7 @@ fn check_secrets_stay(owner: &Person, everybody: &[&Person]) {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn three_operators_found_a_testnet_and_a_stranger_uses_it() {
     let _turn = turn();
     let (rpc, trapdoor) = (format!("127.0.0.1:{}", reserve_ports(1)), of_coordinator());

@@ -122,6 +122,7 @@ fn a_state_directory_belongs_to_one_process_and_one_shape() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn larger_shapes_take_payments_and_fold_one_cut() {
     let _turn = turn();
     // The first has 81 replicas, each of which checks 27 headers an epoch.

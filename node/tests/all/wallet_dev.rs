@@ -62,6 +62,7 @@ fn flip(from: &Path, to: &Path, byte: usize) {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn from_key_to_receipt() {
     let _turn = turn();
     let state = tempfile::tempdir().unwrap();

@@ -22,6 +22,7 @@ use user::User;
 const SUBMIT: &str = "smt_submitOperation";
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_payment_survives_kills_leaves_no_trace_and_is_restored_from_the_phrase() {
     // Long enough never to occur by chance.
     const DEPOSIT: u64 = 918_273_645_546_372;
@@ -134,6 +135,7 @@ impl Dev {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     let _turn = turn();
     let dev = Dev::start(&[]);
@@ -264,6 +266,7 @@ fn resumes_beside_a_damaged_journal(user: &User, line: &str, key: &str, is_publi
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     const NOTE: u64 = 10_000_000;
     let _turn = turn();
@@ -314,6 +317,7 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn only_a_sealed_pool_with_the_right_program_key_and_network_is_used() {
     let _turn = turn();
     let dev = Dev::start(&[]);

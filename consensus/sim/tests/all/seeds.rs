@@ -8,7 +8,7 @@ fn fifty_seeds_pass() {
 }
 
 #[test]
-#[ignore = "takes some minutes: scripts/sim --long"]
+#[ignore = "slow: scripts/test networks"]
 fn two_hundred_seeds_pass() {
     seeds_pass(200);
 }

@@ -237,7 +237,7 @@ fn schedules_of_one_batch_end_well() {
 }
 
 #[test]
-#[ignore = "takes some minutes: scripts/sim --long"]
+#[ignore = "slow: scripts/test networks"]
 fn every_schedule_of_one_batch_ends_well() {
     search(1);
 }

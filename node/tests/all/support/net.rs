@@ -84,7 +84,7 @@ pub fn reserve_ports(count: u16) -> u16 {
     ports::reserve(count).unwrap()
 }
 
-/// One network at a time under `cargo test`, so that times mean something. A failed test must not fail the others.
+/// One network at a time under `cargo test`, so that the tests do not overload the machine. A failed test must not fail the others.
 pub fn turn() -> MutexGuard<'static, ()> {
     static TURN: Mutex<()> = Mutex::new(());
     TURN.lock().unwrap_or_else(PoisonError::into_inner)
