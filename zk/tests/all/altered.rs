@@ -247,6 +247,7 @@ fn run_whole(name: &'static str, network: &Network, statement: &Statement, embed
     let (seed, count) = (number("SMT_SEED", 1), number("SMT_WHOLE", 200));
     let replay = std::env::var("SMT_REPLAY").ok();
     if replay.as_ref().is_some_and(|text| !text.starts_with(name)) {
+        println!("SKIPPED: SMT_REPLAY names another circuit");
         return;
     }
     let verifier = |proof: &TriangleProof| {

@@ -1,7 +1,9 @@
 //! `Step` and `Join` over real ledgers: what gets a global proof, and what does not.
 //!
-//! The keys' secrets are known here, so a claim that the native check accepts gets a valid proof at once. With `SMT_CONSTRAINTS` set, as
-//! `scripts/circuits` does it, the whole circuits in `SMT_CIRCUITS` judge each case too, and must agree.
+//! The keys' secrets are known here, so a claim that the native check accepts gets a valid proof at once.
+//!
+//! In the gate, these tests cover only that native check and the light client: they evaluate no constraint. The suite `circuits` runs the
+//! same tests again with `SMT_CONSTRAINTS` set. Then the whole circuits in `SMT_CIRCUITS` judge each case too, and must agree.
 
 mod constraints;
 mod joins;

@@ -23,6 +23,15 @@ pub(super) fn available() -> bool {
     is_x86_feature_detected!("avx512f")
 }
 
+/// The same for a test that cannot run otherwise. It prints the line by which the report of the tests counts a skip.
+#[cfg(test)]
+pub(super) fn available_or_skip() -> bool {
+    if !available() {
+        println!("SKIPPED: this processor has no AVX-512");
+    }
+    available()
+}
+
 /// Whether 8·(Σ long + Σ short) is the neutral point.
 #[allow(unsafe_code, reason = "a function compiled for more than the baseline may only run where that exists")]
 pub(super) fn is_small(width: u32, long: &[Term<4>], short: &[Term<2>]) -> bool {

@@ -1,4 +1,6 @@
 //! Several triangles: the money between them, and which proofs can be joined.
+//!
+//! Without `SMT_CONSTRAINTS`, only the native check judges these cases. The suite `circuits` repeats them with the constraints.
 
 use super::constraints::{JOIN, hints, with};
 use super::steps::with_header;

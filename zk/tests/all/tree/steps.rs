@@ -1,4 +1,6 @@
 //! One triangle: headers, signatures, committees and the proof before.
+//!
+//! Without `SMT_CONSTRAINTS`, only the native check judges these cases. The suite `circuits` repeats them with the constraints.
 
 use super::constraints::{STEP, hints, with};
 use super::{convinces, prove};

@@ -149,7 +149,7 @@ fn one_false_signature_among_many() {
 #[cfg(target_arch = "x86_64")]
 #[test]
 fn lanes_sum_as_dalek_does() {
-    if !lanes::available() {
+    if !lanes::available_or_skip() {
         return;
     }
     let point = EdwardsPoint::mul_base(&Scalar::from(7u8)) + EIGHT_TORSION[3];

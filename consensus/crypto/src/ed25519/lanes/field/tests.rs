@@ -2,7 +2,7 @@
 //! by an attacker.
 #![allow(unsafe_code, reason = "tests")]
 
-use super::super::available;
+use super::super::available_or_skip;
 use super::*;
 use ark_ff::{AdditiveGroup, BigInteger, Field as _, MontBackend, MontConfig, PrimeField};
 
@@ -137,7 +137,7 @@ fn agrees(a: &[Limbs; 8], b: &[Limbs; 8], mask: u8) {
 fn every_corner_of_the_invariant() {
     let all = corners(&FIRST, &OTHER);
     let mut draws = Draws::new(1);
-    if available() {
+    if available_or_skip() {
         for a in groups(&all) {
             for b in [a, std::array::from_fn(|_| draws.of(&all)), std::array::from_fn(|_| draws.limbs())] {
                 // SAFETY: the processor can, as just seen.
@@ -154,7 +154,7 @@ fn every_corner_of_what_is_reduced() {
     for low in [(1u64 << 52) - 39, (1 << 52) - 38, (1 << 52) - 37] {
         all.push([low, TWICE_P[1], TWICE_P[2], TWICE_P[3], TWICE_P[4]]);
     }
-    if available() {
+    if available_or_skip() {
         for group in groups(&all) {
             // SAFETY: the processor can, as just seen.
             unsafe {
@@ -170,7 +170,7 @@ fn every_corner_of_what_is_reduced() {
 /// Columns as full as 25 products can make them, and fuller.
 #[test]
 fn the_fullest_columns_fold() {
-    if !available() {
+    if !available_or_skip() {
         return;
     }
     let pairs = [1u64, 2, 3, 4, 5, 4, 3, 2, 1];
@@ -192,7 +192,7 @@ fn the_fullest_columns_fold() {
 /// p − 40 … p + 40 and 2²⁵⁵ − 40 … 2²⁵⁵ − 1 as bytes, bit 255 set in every second lane, and x^((p − 5)/8) of them.
 #[test]
 fn bytes_about_p_and_their_powers() {
-    if !available() {
+    if !available_or_skip() {
         return;
     }
     let mut draws = Draws::new(2);
@@ -227,7 +227,7 @@ fn bytes_about_p_and_their_powers() {
 /// 320,000 products in chains, from the corners on.
 #[test]
 fn long_chains() {
-    if !available() {
+    if !available_or_skip() {
         return;
     }
     let mut draws = Draws::new(3);

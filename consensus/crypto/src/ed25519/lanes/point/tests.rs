@@ -1,7 +1,7 @@
 //! Points beside dalek's, in every lane another one: each pair of small-order points, opposites and doubles.
 #![allow(unsafe_code, reason = "tests")]
 
-use super::super::available;
+use super::super::available_or_skip;
 use super::super::field::tests::{Draws, Slow, of_lanes, to_lanes, value};
 use super::*;
 use ark_ff::{AdditiveGroup, BigInteger, Field as _, PrimeField};
@@ -71,7 +71,7 @@ fn constants() {
 /// All 1,600 ordered pairs of 40 points, added and subtracted, lanes in an order drawn anew.
 #[test]
 fn every_pair_of_points_adds() {
-    if !available() {
+    if !available_or_skip() {
         return;
     }
     let (points, mut draws) = (points(), Draws::new(4));
@@ -135,7 +135,7 @@ fn encodings(draws: &mut Draws) -> Vec<[u8; 32]> {
 /// Each lane says of its own bytes what dalek says of them, whatever is beside it.
 #[test]
 fn decompresses_as_dalek_does() {
-    if !available() {
+    if !available_or_skip() {
         return;
     }
     let mut draws = Draws::new(5);
@@ -175,7 +175,7 @@ fn decompresses_as_dalek_does() {
 /// Every order in which eight lanes can meet eight indices, there and back.
 #[test]
 fn every_permutation_of_places() {
-    if !available() {
+    if !available_or_skip() {
         return;
     }
     let mut draws = Draws::new(6);
@@ -221,7 +221,7 @@ fn every_permutation_of_places() {
 /// Four zeros are no point, and stay what they are through every formula: they must not pass for the neutral one.
 #[test]
 fn zeros_are_not_neutral() {
-    if !available() {
+    if !available_or_skip() {
         return;
     }
     // SAFETY: the processor can, as just seen.

@@ -2,7 +2,7 @@
 #![allow(unsafe_code, reason = "tests")]
 
 use super::super::field::tests::Draws;
-use super::super::{available, biased};
+use super::super::{available_or_skip, biased};
 use super::{Term, bias, decompress_all};
 use curve25519_dalek::constants::EIGHT_TORSION;
 use curve25519_dalek::edwards::EdwardsPoint;
@@ -72,7 +72,7 @@ fn check(width: u32, draws: &mut Draws, points: &[EdwardsPoint], long: usize, sh
 /// Of few points, so that P + P, P − P and sums of small order happen in buckets.
 #[test]
 fn sums_agree_with_dalek() {
-    if !available() {
+    if !available_or_skip() {
         return;
     }
     let mut draws = Draws::new(7);
@@ -114,7 +114,7 @@ fn the_bias_carries_out_of_no_scalar() {
 /// anyway is luck, not a check.
 #[test]
 fn no_point_is_refused_at_every_place() {
-    if !available() {
+    if !available_or_skip() {
         return;
     }
     let point = EdwardsPoint::mul_base(&Scalar::from(5u8)).compress().0;
