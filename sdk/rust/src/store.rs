@@ -32,12 +32,16 @@ struct Memory {
 /// An exclusive lock. Dropping it releases it.
 #[derive(Debug)]
 pub(crate) struct Lock {
-    _file: Option<File>,
+    file: Option<File>,
     in_memory: Option<(Arc<Mutex<Memory>>, PathBuf)>,
 }
 
 impl Drop for Lock {
     fn drop(&mut self) {
+        // Closing the file is not enough, because a child that another thread is just starting has a copy of it.
+        if let Some(file) = &self.file {
+            drop(file.unlock());
+        }
         if let Some((memory, path)) = &self.in_memory {
             lock(memory).locked.remove(path);
         }
@@ -146,11 +150,11 @@ impl Store {
         let held = match &self.memory {
             Some(memory) => {
                 let is_free = lock(memory).locked.insert(path.clone());
-                is_free.then(|| Lock { _file: None, in_memory: Some((memory.clone(), path)) })
+                is_free.then(|| Lock { file: None, in_memory: Some((memory.clone(), path)) })
             }
             // Some network file systems lock only files that are open for writing.
             None => match existing(OpenOptions::new().read(true).write(true).open(path))?.map(|f| (f.try_lock(), f)) {
-                Some((Ok(()), file)) => Some(Lock { _file: Some(file), in_memory: None }),
+                Some((Ok(()), file)) => Some(Lock { file: Some(file), in_memory: None }),
                 Some((Err(TryLockError::Error(error)), _)) => return Err(error),
                 Some((Err(TryLockError::WouldBlock), _)) | None => None,
             },
