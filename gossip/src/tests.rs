@@ -46,6 +46,8 @@ pub(super) struct Node {
 }
 
 pub(super) fn config(seed: u8, topics: &[&str]) -> SwarmConfig {
+    // Under `cargo test`, the swarms of all tests share one process, and a user's usual limit is 1,024 files.
+    rlimit::increase_nofile_limit(65_536).unwrap();
     let keypair = keypair_from_seed(&mut [seed; 32]).unwrap();
     let mut config = SwarmConfig::loopback(keypair, network(), Arc::new(Claim("member")), topics);
     // Tests that expect no loss must also pass on a slow machine.

@@ -206,14 +206,16 @@ fn history(address: &str, before: &str) -> Vec<u8> {
     call("smt_getAccountHistory", json!({ "address": address, "before": before }))
 }
 
-/// Panics of any thread of this process since the first look.
+/// Panics of any thread of this process since the first look, except in the code of tests: those that share this process may panic on purpose.
 fn panics() -> usize {
     static SEEN: AtomicUsize = AtomicUsize::new(0);
     static ONCE: std::sync::Once = std::sync::Once::new();
     ONCE.call_once(|| {
         let usual = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
-            SEEN.fetch_add(1, Ordering::SeqCst);
+            if !panic.location().is_some_and(|place| place.file().contains("tests/all/")) {
+                SEEN.fetch_add(1, Ordering::SeqCst);
+            }
             usual(panic);
         }));
     });

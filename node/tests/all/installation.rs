@@ -6,7 +6,7 @@ use smt_harness::{Process, eventually, output};
 use smt_node::object::cli::Template;
 use std::fs;
 use std::os::fd::AsRawFd as _;
-use std::os::unix::fs::{PermissionsExt as _, symlink};
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -168,8 +168,9 @@ fn commands_that_compile_say_in_one_line_what_to_install() {
         machine.refuses(line, "from https://rustup.rs, then run `rustup target add wasm32-unknown-unknown`");
     }
     for (version, words) in [("1.63.0", "Rust 1.63.0 is too old; install"), ("1.200.0", "Run: rustup target add")] {
-        fs::write(machine.path("path/rustc"), format!("#!/bin/sh\necho rustc {version}\n")).unwrap();
-        fs::set_permissions(machine.path("path/rustc"), fs::Permissions::from_mode(0o755)).unwrap();
+        fs::write(machine.path("script"), format!("#!/bin/sh\necho rustc {version}\n")).unwrap();
+        // Another process writes the program, because a child of another test could inherit the open file and keep it from running.
+        output(Command::new("install").arg(machine.path("script")).arg(machine.path("path/rustc"))).unwrap();
         machine.refuses("object build tally", words);
     }
     fs::write(machine.path("Cargo.toml"), "[workspace]").unwrap();

@@ -570,6 +570,8 @@ impl Local {
 
     /// For a test that has taken its turn, because it measures the start too.
     pub fn in_turn(_turn: MutexGuard<'static, ()>, shards: u16, replicas: u8, epoch_ms: u32) -> Local {
+        // The program does the same. A user's usual limit is too low for a large network.
+        smt_base::process::raise_open_files();
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().expect("a runtime starts");
         let shape = Shape::new(shards, replicas, 7, epoch_ms);
         let host = Ipv4Addr::LOCALHOST.into();
