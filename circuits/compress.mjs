@@ -1,4 +1,4 @@
-// Compresses a circuit's constraints for a release: node compress.mjs FROM TO. Called by scripts/share.
+// Compresses a circuit's constraints for a release: node compress.mjs FROM TO. Called by node/package/share.
 
 import { createReadStream, createWriteStream, renameSync } from "node:fs";
 import { pipeline } from "node:stream/promises";

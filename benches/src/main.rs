@@ -52,7 +52,7 @@ enum Command {
     Yardsticks(smt_bench::proofs::yardsticks::Options),
     /// Flood every replica of a network as a hostile peer, until Ctrl-C.
     Flood(smt_bench::network::hostile::Options),
-    /// Carry packets between network namespaces, for scripts/shaper.
+    /// Carry packets between network namespaces, for benches/shaper.
     Route(smt_bench::network::router::Options),
     /// The names of the circuits that a key is built in for.
     Circuits,

@@ -3,7 +3,7 @@
 //! | module | holds |
 //! | --- | --- |
 //! | [`processes`] | a network in a directory of its own: one process, or one per replica on loopback or in namespaces |
-//! | [`namespaces`] | delay and loss between replicas, by `scripts/shaper` |
+//! | [`namespaces`] | delay and loss between replicas, by `benches/shaper` |
 //! | [`hostile`] | a peer that floods the replicas |
 //! | [`prover`] | a prover that runs beside them |
 //! | [`router`] | the packets between them |

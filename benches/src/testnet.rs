@@ -72,7 +72,7 @@ pub struct Options {
     /// The smt-node program [default: the one beside this program]
     #[arg(long)]
     node: Option<PathBuf>,
-    #[arg(long, env = "BENCH_SHAPER", default_value = "scripts/shaper")]
+    #[arg(long, env = "BENCH_SHAPER", default_value = "benches/shaper")]
     shaper: PathBuf,
 }
 

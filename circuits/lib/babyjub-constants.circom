@@ -1,6 +1,6 @@
 pragma circom 2.1.6;
 
-// Written by scripts/circuit_constants.py, which says what the numbers are and recomputes them.
+// Written by consensus/vectors/circuit_constants.py, which says what the numbers are and recomputes them.
 
 // Per window of two bits: u for digit 1, u for digit 3, and v's factors of 2 b0 - 1 and 2 b1 - 1.
 function babyJubWindows() {

@@ -1,6 +1,6 @@
 pragma circom 2.1.6;
 
-// Written by scripts/circuit_constants.py, which says what the numbers are.
+// Written by consensus/vectors/circuit_constants.py, which says what the numbers are.
 // Four limbs of 64 bits a number, lowest first; an element of Fp2 is two numbers, the real one first.
 
 // The modulus p of the base field.

@@ -1,6 +1,6 @@
 pragma circom 2.1.6;
 
-// Written by scripts/circuit_constants.py, which says what the numbers are and recomputes them.
+// Written by consensus/vectors/circuit_constants.py, which says what the numbers are and recomputes them.
 
 // Poseidon with a state of 17 elements; what poseidonConstants(t) says, in its order.
 function poseidon17Constants() {

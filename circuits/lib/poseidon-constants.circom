@@ -1,6 +1,6 @@
 pragma circom 2.1.6;
 
-// Written by scripts/circuit_constants.py, which says what the numbers are and recomputes them.
+// Written by consensus/vectors/circuit_constants.py, which says what the numbers are and recomputes them.
 
 // Partial rounds of Poseidon with a state of `t` elements.
 function poseidonPartialRounds(t) {

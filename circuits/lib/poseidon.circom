@@ -5,7 +5,7 @@ include "poseidon-constants.circom";
 // Poseidon over the scalar field of BN254: x^5, 8 full rounds, circomlib's parameters. The only constraints are those of the
 // S-boxes, 3 each (square, fourth power, fifth power); all linear layers are expressions. Every signal is assigned by
 // `<==`: there are no hints, and one output for every input.
-// Source: eprint 2019/458. Constants and the form of the partial rounds: scripts/circuit_constants.py.
+// Source: eprint 2019/458. Constants and the form of the partial rounds: consensus/vectors/circuit_constants.py.
 
 // Element 0 after the permutation of (0, in) for fixed = 1, of (0, head, in) for fixed = 2.
 //

@@ -4,7 +4,7 @@
 //! | --- | --- | --- |
 //! | `NAME.r1cs` | the constraints; their hash is the one in `circuits/hashes.json` | `scripts/circuits --instance NAME` |
 //! | `NAME.wasm` | the witness program | the same |
-//! | `NAME.r1cs.br` | the constraints in Brotli, which a release has instead of `NAME.r1cs` | `scripts/share` |
+//! | `NAME.r1cs.br` | the constraints in Brotli, which a release has instead of `NAME.r1cs` | `node/package/share` |
 //! | `NAME-VK.key`, `NAME-VK.vk` | a network's own key, and the verifying key in it (296 bytes); VK: the first digits of its hash | `smt-node zk import` or `zk setup` |
 //! | `NAME-CONSTRAINTS.key` | the development key: ark-groth16's uncompressed bytes, then their BLAKE3; CONSTRAINTS: the first digits of the constraints' hash | the first prover |
 //!

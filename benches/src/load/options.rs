@@ -129,9 +129,9 @@ pub struct Options {
     /// Share of packets lost between namespaces, 0 to 1.
     #[arg(long, value_name = "SHARE", default_value_t = 0.01)]
     pub loss: f64,
-    /// The program that makes namespaces, scripts/shaper of the source tree.
+    /// The program that makes namespaces, benches/shaper of the source tree.
     #[serde(skip)]
-    #[arg(long, value_name = "FILE", env = "BENCH_SHAPER", default_value = "scripts/shaper")]
+    #[arg(long, value_name = "FILE", env = "BENCH_SHAPER", default_value = "benches/shaper")]
     pub shaper: PathBuf,
     /// Give the network the limits and prices of a public one.
     #[arg(long, conflicts_with = "endpoints")]
@@ -223,7 +223,7 @@ impl Options {
             ReplicaLayout::Namespaces => {
                 let Options { delay_ms, jitter_ms, loss, seed, .. } = *self;
                 let shaper = std::fs::canonicalize(&self.shaper).with_context(|| {
-                    format!("--shaper {}: scripts/shaper of the source tree", self.shaper.display())
+                    format!("--shaper {}: benches/shaper of the source tree", self.shaper.display())
                 })?;
                 Layout::Namespaces(shaper, Links { delay_ms, jitter_ms, loss, seed })
             }

@@ -1,4 +1,4 @@
-//! Network namespaces with delay and loss between them, made by `scripts/shaper`: one for each replica. The generator stays outside and
+//! Network namespaces with delay and loss between them, made by `benches/shaper`: one for each replica. The generator stays outside and
 //! reaches all of them without delay. Packets go through [`super::router`].
 
 use std::path::Path;
@@ -29,7 +29,7 @@ impl Links {
             format!("--nodes {nodes} --delay-ms {delay_ms} --jitter-ms {jitter_ms} --loss {loss} --seed {seed}");
         let mut command = Command::new(shaper);
         command.args(flags.split(' ')).arg("--router").arg(std::env::current_exe()?);
-        let process = Process::spawn_ending_with(Signal::TERM, "scripts/shaper", command, Some(log))?;
+        let process = Process::spawn_ending_with(Signal::TERM, "benches/shaper", command, Some(log))?;
         process.wait_for(Duration::from_secs(120), |line| (line == "ready").then_some(()))?;
         Ok(process)
     }

@@ -44,7 +44,7 @@ pub enum Layout {
     OneProcess,
     /// Each in a process of its own, `smt-node run`, on loopback.
     Processes,
-    /// The same in a network namespace each, joined by `scripts/shaper` (its path is given).
+    /// The same in a network namespace each, joined by `benches/shaper` (its path is given).
     Namespaces(PathBuf, Links),
 }
 
@@ -91,7 +91,7 @@ impl Processes {
     /// Makes a network in `dir` and starts it; answers when every replica is ready.
     ///
     /// # Errors
-    /// What `smt-node` or `scripts/shaper` say, a replica that ends or is not ready in time.
+    /// What `smt-node` or `benches/shaper` say, a replica that ends or is not ready in time.
     pub fn start(spec: &Spec, dir: &Path, wrap: Wrap<'_>) -> Result<Processes> {
         fs::create_dir_all(dir.join("log")).context("making a directory for logs")?;
         fs::create_dir_all(dir.join("net")).context("making a directory for the genesis")?;

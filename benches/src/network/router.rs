@@ -1,4 +1,4 @@
-//! The router between network namespaces: `smt-bench route`, which `scripts/shaper` starts with a TUN device of each.
+//! The router between network namespaces: `smt-bench route`, which `benches/shaper` starts with a TUN device of each.
 //!
 //! [`Router`] decides what happens to a packet and when; [`run`] moves bytes. Every link (an ordered pair of nodes) draws from a generator of
 //! its own, seeded by `--seed` and the pair: one draw for loss and one for delay per packet, in order of arrival. So the n-th packet of a link
@@ -246,7 +246,7 @@ pub fn run(options: &Options) -> Result<Counts> {
         "delays are 0 to 60000 ms, a loss is 0 to 1"
     );
     let open = |device: &Device| {
-        #[allow(unsafe_code, reason = "scripts/shaper has opened them for this process, which uses each once")]
+        #[allow(unsafe_code, reason = "benches/shaper has opened them for this process, which uses each once")]
         // SAFETY: numbers above 2 that nothing here has opened; should one be closed, every use of it fails.
         let descriptor = unsafe { OwnedFd::from_raw_fd(device.descriptor) };
         (device.node, descriptor)

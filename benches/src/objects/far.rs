@@ -44,8 +44,8 @@ pub struct Options {
     /// The smt-node program [default: beside this one].
     #[arg(long, value_name = "FILE")]
     pub node: Option<PathBuf>,
-    /// The program that makes namespaces, scripts/shaper of the source tree.
-    #[arg(long, value_name = "FILE", env = "BENCH_SHAPER", default_value = "scripts/shaper")]
+    /// The program that makes namespaces, benches/shaper of the source tree.
+    #[arg(long, value_name = "FILE", env = "BENCH_SHAPER", default_value = "benches/shaper")]
     pub shaper: PathBuf,
     /// Write the figures to this file.
     #[arg(long, value_name = "FILE")]

@@ -83,7 +83,7 @@ pub(super) fn circumstances(run: &Outcome) -> Table {
     if run.mode == Mode::Namespaces {
         let of = |name: &str| run.parameters.get(name).map_or("?", String::as_str);
         let links = format!(
-            "{} ms one way, up to {} ms more, {} of packets lost, by scripts/shaper, not tc netem",
+            "{} ms one way, up to {} ms more, {} of packets lost, by benches/shaper, not tc netem",
             of("delay_ms"),
             of("jitter_ms"),
             of("loss")

@@ -33,7 +33,7 @@ fn check_query(query: &str) {
 
 #[test]
 fn the_dashboard_asks_for_metrics_that_are_served() {
-    let board: Value = serde_json::from_str(&file("scripts/deploy/grafana.json")).unwrap();
+    let board: Value = serde_json::from_str(&file("node/deploy/grafana.json")).unwrap();
     let panels = board["panels"].as_array().unwrap();
     assert!(panels.len() > 10);
     for panel in panels {
@@ -77,7 +77,7 @@ fn settings(arguments: &[String], environment: &BTreeMap<String, String>) -> Str
 
 #[test]
 fn the_unit_starts_a_replica_with_flags_that_exist() {
-    let unit = file("scripts/deploy/smt-node@.service").replace("%i", "0-1");
+    let unit = file("node/deploy/smt-node@.service").replace("%i", "0-1");
     let mut section = "";
     let mut values: BTreeMap<(&str, &str), &str> = BTreeMap::new();
     for line in unit.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
@@ -107,7 +107,7 @@ fn texts(list: &Value) -> Vec<String> {
 /// `scripts/deployments` starts the containers.
 #[test]
 fn containers_of_the_compose_file_share_only_the_public_volume() {
-    let compose: Value = serde_saphyr::from_str(&file("scripts/deploy/compose.yml")).unwrap();
+    let compose: Value = serde_saphyr::from_str(&file("node/deploy/compose.yml")).unwrap();
     let services = compose["services"].as_object().unwrap();
     assert_eq!(services.len(), 10);
     for (name, service) in services {

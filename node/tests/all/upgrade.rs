@@ -20,7 +20,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 const GUIDE: &str = include_str!("../../../docs/operate/upgrades.md");
-const UNIT: &str = include_str!("../../../scripts/deploy/smt-node@.service");
+const UNIT: &str = include_str!("../../deploy/smt-node@.service");
 
 const BALANCE: u64 = 1_000_000_000;
 

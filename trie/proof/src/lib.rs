@@ -11,7 +11,7 @@
 //! need are the preimages ([`inner_block`], [`leaf_block`], [`content`], [`Skip`]) and their hashes
 //! ([`block_hash`], [`hash_blocks`], [`midstate`]).
 //!
-//! Everything below is the format; `scripts/vectors_trie.py` recomputes `trie/vectors/*.json` from this text alone.
+//! Everything below is the format; `consensus/vectors/vectors_trie.py` recomputes `trie/vectors/*.json` from this text alone.
 //!
 //! # Key path
 //!

@@ -1,4 +1,4 @@
-//! The vectors that `scripts/vectors_trie.py` computes from the written rules, against this crate.
+//! The vectors that `consensus/vectors/vectors_trie.py` computes from the written rules, against this crate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;

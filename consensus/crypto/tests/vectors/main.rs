@@ -1,4 +1,4 @@
-//! Hashes, keys and signatures compared with `vectors/`. `scripts/vectors_types.py --check` recomputes the files from the written rules;
+//! Hashes, keys and signatures compared with `vectors/`. `consensus/vectors/vectors_types.py --check` recomputes the files from the written rules;
 //! `poseidon.json` and `babyjub.json` come from circomlibjs. A file that no test reads is a failure.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 

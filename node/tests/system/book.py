@@ -1,0 +1,201 @@
+#!/usr/bin/env python3
+"""Runs the commands of README.md, docs/start and docs/apps against a real development network.
+
+  scripts/docs_test.py SMT_NODE [PAGE…]
+
+Each page gets its own bash and a temporary folder with a stand-in for the archive. In a block of `sh`, a line that begins with `$ ` is a
+command, and the lines below it are its whole output, where `…` stands for anything. A command must succeed, unless that output begins
+with `error:`. A block of `rust` whose first line is a comment with a path is written to that file. A block whose first line is
+the comment `from PATH` has to be an excerpt of that file in sdk/examples.
+
+Proofs take minutes, so docs/start/first-proof.md runs only if it is named. SMT_NODE then has to be the program of an unpacked archive.
+
+README's program is compiled too, and its client runs against it with CLIENT_PYTHON, a Python that has the client's libraries.
+"""
+
+import contextlib
+import os
+import re
+import shlex
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+RELEASE = "smt-node-" + re.search(r'^version = "(.*)"', (ROOT / "Cargo.toml").read_text(), re.M)[1]
+SECONDS_MAX = 600  # For one command, which may have to wait for the first proof.
+NOT_RUN = {
+    "./scripts/run": "it builds the program, and then runs smt-node dev",
+    "./scripts/test": "it runs this test",
+    "rustup target add wasm32-unknown-unknown": "it needs the internet; scripts/test provides the target",
+    "pip install": "CLIENT_PYTHON has the libraries",
+}
+
+
+class Failure(Exception):
+    """A page does not do what it says."""
+
+
+def blocks(page):
+    """The language and text of each block of code."""
+    return re.findall(r"^ *```(\w*)\n(.*?)^ *```$", page.read_text(), re.M | re.S)
+
+
+def compare(command, expected, found):
+    parts = re.split(r"^…\n *|…", expected.strip(), flags=re.M)  # A line with … alone may stand for no line at all.
+    if not re.fullmatch(".*".join(map(re.escape, parts)), found.strip(), re.S):
+        raise Failure(f"$ {command}\n{found.strip()}\n-- instead of --\n{expected.strip()}")
+
+
+def install(node, prefix):
+    """Lays out links to a program and its compiled examples as the archive does."""
+    installed = node.parent.parent / "share/smt-node/programs"
+    programs = installed if installed.is_dir() else node.parent.parent / "programs"
+    for name, target in (("bin/smt-node", node), ("share/smt-node/programs", programs)):
+        (prefix / name).parent.mkdir(parents=True)
+        (prefix / name).symlink_to(target)
+
+
+class Terminal:
+    """A bash in `folder`. Its networks take free ports, which stand in for the pages' 9100, 9101, …"""
+
+    def __init__(self, node, folder):
+        self.folder, self.ports, self.count = folder, {}, 0
+        install(node, folder / RELEASE)
+        (folder / "rust-toolchain.toml").symlink_to(ROOT / "rust-toolchain.toml")
+        env = {name: value for name, value in os.environ.items() if not name.startswith("SMT_")}
+        env.update(SMT_RPC_PORT="0", SMT_LOG="error", XDG_DATA_HOME=str(folder), TMPDIR=str(folder), RUST_BACKTRACE="0")
+        # Shared with the test of the guide, so that the SDK's libraries, which the workspace's build has fetched, are compiled once.
+        env.update(CARGO_TARGET_DIR=str(node.parent.parent / "guide"), CARGO_NET_OFFLINE="true")
+        self.bash = subprocess.Popen(
+            ["bash", "-o", "pipefail"], cwd=folder, env=env, stdin=subprocess.PIPE, text=True, start_new_session=True
+        )
+
+    def close(self):
+        """Ends bash and all that it has started."""
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.bash.pid, signal.SIGKILL)
+        self.bash.wait()
+
+    def write(self, name, text):
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        return path
+
+    def with_real_ports(self, text):
+        return re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda port: self.ports.get(port[0], port[0]), text)
+
+    def execute(self, command, is_server=False):
+        """Returns exit code and output. A server keeps running, and has no exit code once it has printed how to stop it."""
+        self.count += 1
+        output, code = self.write(f".{self.count}.out", ""), self.write(f".{self.count}.code", "")
+        script = f"{{ {command}\n}} </dev/null >{output.name} 2>&1; echo $? >{code.name}"
+        print(f"({script}) 2>/dev/null &" if is_server else script, file=self.bash.stdin, flush=True)
+        deadline = time.monotonic() + SECONDS_MAX
+        while time.monotonic() < deadline and self.bash.poll() is None:
+            if code.read_text():
+                return int(code.read_text()), output.read_text()
+            if is_server and "Ctrl-C" in output.read_text():
+                return None, output.read_text()
+            time.sleep(0.02)
+        raise Failure(f"$ {command}\n{output.read_text()}\n-- did not finish")
+
+    def run(self, command, expected=""):
+        if reason := next((reason for start, reason in NOT_RUN.items() if command.startswith(start)), None):
+            print(f"  not run: {command} ({reason})")
+            return
+        is_network, is_page = command.startswith("smt-node dev"), command.startswith("smt-node object dev")
+        is_server, real = is_network or is_page, self.with_real_ports(command)
+        if is_network:
+            self.execute("wait")  # For a network that has been killed.
+        code, found = self.execute(f"(echo $BASHPID >.page; exec {real})" if is_page else real, is_server)
+        is_right = code is None if is_server else (code != 0) == expected.startswith("error:")
+        if not is_right:
+            raise Failure(f"$ {command}\n{found.strip()}\n-- ended with exit code {code}")
+        if is_network:
+            found = re.sub(r"^prover: .*\n", "", found, flags=re.M)
+            ports = re.findall(r"replica \d+ +http://127\.0\.0\.1:(\d+)", found)
+            self.ports = {str(9100 + index): port for index, port in enumerate(ports)}
+            self.run("export SMT_RPC=http://127.0.0.1:9100")
+        if is_page:
+            self.run("kill $(cat .page)")  # The reader's Ctrl-C.
+            found = re.sub(r"localhost:\d+", "localhost:9200", found)
+        if expected or not is_server:
+            compare(command, self.with_real_ports(expected), found)
+
+
+def check_excerpt(path, excerpt):
+    source, wanted = (" ".join(text.split()) for text in ((ROOT / "sdk/examples" / path).read_text(), excerpt))
+    if not re.search(".*".join(map(re.escape, wanted.split("…"))), source):
+        raise Failure(f"{path} does not contain:\n{excerpt}")
+
+
+def run_page(terminal, page):
+    if "$ tar " in page.read_text():  # The page installs the program itself.
+        terminal.run(f"tar -czf {RELEASE}-x86_64-linux.tar.gz --remove-files {RELEASE}")
+    else:
+        terminal.run(f'export PATH="$PWD/{RELEASE}/bin:$PATH"')
+    if page.parent.name == "apps":  # These chapters begin with a running network.
+        terminal.run('export PATH="${CLIENT_PYTHON:+${CLIENT_PYTHON%/*}:}$PATH"')
+        terminal.run("smt-node dev --shards 1")
+    for language, text in blocks(page):
+        if language == "sh" and text.startswith("$ "):
+            for step in re.split(r"^\$ ", text, flags=re.M)[1:]:
+                command, _, expected = step.partition("\n")
+                terminal.run(re.sub(r"\s+# .*", "", command), expected)
+        elif excerpt := re.fullmatch(r"(?://|#) from (\S+)\n(.*)", text, re.S):
+            check_excerpt(*excerpt.groups())
+        elif language == "rust" and text.startswith("// "):
+            name, _, source = text[3:].partition("\n")
+            terminal.write(name, source)
+        elif page.name != "README.md" or language not in ("rust", "python"):
+            raise Failure(f"nothing runs this block:\n{text}")
+    if page.name == "README.md":
+        run_showcase(terminal, dict(blocks(page)))
+
+
+def run_showcase(terminal, code):
+    """README's program, which has to be the one that `object new` writes, and its client."""
+    terminal.run("smt-node object new counter", "…")
+    if not (terminal.folder / "counter/src/lib.rs").read_text().startswith(code["rust"]):
+        raise Failure("README's program is not that of `smt-node object new`")
+    terminal.write("counter/src/lib.rs", code["rust"])
+    terminal.run("smt-node object build counter", "…")
+    terminal.run("export ADDRESS=$(smt-node object publish counter --json | grep -o 'smtdev1[a-z0-9]*')", "Signing …")
+    terminal.run("smt-node object client $ADDRESS --language python --out client", "…")
+    terminal.write("client/main.py", "import os\naddress = os.environ['ADDRESS']\n" + terminal.with_real_ports(code["python"]))
+    terminal.run('"${CLIENT_PYTHON:-python3}" client/main.py', "\n".join(re.findall(r"# prints (.*)", code["python"])))
+
+
+def main():
+    if len(sys.argv) < 2 or sys.argv[1] in ("-h", "--help"):
+        print(__doc__)
+        return 2 if len(sys.argv) < 2 else 0
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda *_: sys.exit(1))  # So that the terminal is closed.
+    node = Path(sys.argv[1]).absolute()
+    book = [ROOT / "README.md", *sorted(ROOT.glob("docs/start/*.md")), *sorted(ROOT.glob("docs/apps/*.md"))]
+    pages = [Path(name) for name in sys.argv[2:]] or [page for page in book if page.name != "first-proof.md"]
+    failed = 0
+    for page in pages:
+        started, verdict = time.monotonic(), "ok"
+        with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
+            terminal = Terminal(node, Path(folder))
+            try:
+                run_page(terminal, page)
+            except Failure as failure:
+                print(failure)
+                failed, verdict = failed + 1, "FAILED"
+            finally:
+                terminal.close()
+        print(f"test {page.name} ... {verdict} ({time.monotonic() - started:.0f} s)", flush=True)
+    print(f"test result: {'FAILED' if failed else 'ok'}. {len(pages) - failed} passed; {failed} failed;")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,635 @@
+#!/usr/bin/env python3
+"""Runs the files of node/deploy, and shows that each deployment carries payments across a kill and a restart.
+
+  scripts/deployments PROGRAM [image] [compose] [systemd] [helm] [--circuits DIR] [--work DIR]
+
+  PROGRAM         the smt-node to deploy, such as target/release/smt-node. Or the folder with the files of a release, whose image and
+                  Debian package are then used
+  image           three containers of the image, started as the guide says
+  compose         compose.yml with compose.tls.yml; all payments go through the proxy
+  systemd         three instances of the unit, under a systemd that runs in a container
+  helm            the chart, with nine replicas, a follower and the faucet
+  --circuits DIR  also runs the chart's prover until a payment is proven, which takes some minutes. DIR has the files of
+                  'scripts/circuits --instance step-3-3-2'
+  --work DIR      for images (2 GB, kept for the next run) and logs (default: target/deployments). Keep its path short, since it has sockets
+
+Without a name, all four run. Each founds a test network and pays without a pause, while
+
+  1. one replica of every shard gets SIGKILL, and the deployment has to restart it;
+  2. another one is stopped, so that every quorum needs the restarted one;
+  3. everything is stopped and started again.
+
+In the end the payee must have exactly what was paid.
+
+It needs root, and a Debian mirror in place of a registry. It installs Podman itself. Compose and the chart also need OpenSSL and:
+
+  micromamba create -n deploy -c conda-forge docker-compose kubernetes-helm kubernetes-client kubernetes-server etcd
+
+Podman gets a store of its own, so your containers are not touched. Helm installs the chart into a real API server, whose controllers
+create the pods and enforce the disruption budgets. There is no kubelet: this script runs those pods with Podman, makes their Services host
+names, and reports their probes.
+"""
+
+import argparse
+import base64
+import contextlib
+import http.client
+import json
+import os
+import platform
+import re
+import secrets
+import shutil
+import signal
+import socket
+import ssl
+import subprocess
+import sys
+import threading
+import time
+import tomllib
+from pathlib import Path
+
+from containers import (DEPLOY, PATIENCE, ROOT, Failed, attempt, build_image, build_stand_in, check, clear_podman, load_image, only, run, say,
+                        set_up_podman, until)
+
+IMAGE = "localhost/smt-node:trial"
+
+
+def request(connection, path, body=None, headers=None):
+    with contextlib.closing(connection):
+        connection.request("POST" if body else "GET", path, body, headers or {})
+        response = connection.getresponse()
+        return response.status, response.read().decode() if response.status != 101 else ""
+
+
+def probe(address, path="/readyz"):
+    status, body = request(http.client.HTTPConnection(address, timeout=5), path)
+    check(status == 200, f"{address}{path}: {status} {body}")
+    return True
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        return server.getsockname()[1]
+
+
+def inspect(container, field):
+    return run("podman", "container", "inspect", "--format", field, container)
+
+
+def ip_of(container):
+    addresses = inspect(container, "{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}").split()
+    check(addresses, f"{container} has no address")
+    return addresses[0]
+
+
+# --- Payments -------------------------------------------------------------------------------------------------------
+
+
+def new_key(file):
+    """Creates an unencrypted key, and returns its address."""
+    return re.search(r"smttest1\w+", run("smt-node", "faucet", "new", "--out", file))[0]
+
+
+class Payer(threading.Thread):
+    """Pays 1, 2, 3, … to one payee. After an error it repeats the command, which continues the same payment."""
+
+    def __init__(self, deployment):
+        super().__init__(daemon=True)
+        self.deployment, self.count, self.error, self.done = deployment, 0, None, threading.Event()
+
+    def run(self):
+        self.error = None
+        while self.error or not self.done.wait(0.3):
+            try:
+                self.deployment.pay(self.count + 1, "--timeout", 10)
+                self.count, self.error = self.count + 1, None
+            except Failed as error:
+                self.error = error
+                if self.done.wait(1):
+                    return
+
+    def pays(self, when):
+        goal = self.count + 5
+        until(f"payments become final {when}", lambda: self.count >= goal or check(not self.error, self.error))
+        say(f"payments become final {when}: {self.count} so far")
+
+
+class Deployment:
+    """A network under test. Subclasses have `start`, and `address`, `container`, `stop_node`, `start_node` and `restart` for the steps."""
+
+    def __init__(self, work, folder, options):
+        self.work, self.folder, self.options = work, folder, options
+        self.exits = contextlib.ExitStack()
+        self.environment = dict(os.environ)
+        self.payer, self.payee = new_key(folder / "payer.key"), new_key(folder / "payee.key")
+
+    def found(self, shards, addresses, *lines):
+        """Founds a network in which the operator ada has all seats, and the payer has money."""
+        flags = [word for address in addresses for word in ("--address", address)]
+        run("smt-node", "genesis", "operator", "ada", *flags, "--out", self.folder)
+        head = ['name = "trial"', 'kind = "test"', f"shards = {shards}", "replicas = 3", 'operators = ["ada.operator"]']
+        (self.folder / "trial.toml").write_text("\n".join([*head, *lines, "[accounts]", f"{self.payer} = 1_000_000_000_000", ""]))
+        run("smt-node", "genesis", "build", self.folder / "trial.toml", "--out", self.folder / "net")
+        self.read_book((self.folder / "net/network.toml").read_text())
+
+    def read_book(self, text):
+        book = tomllib.loads(text)
+        self.hash, shards = book["genesis_hash"], {}
+        for entry in book["replica"]:
+            shards.setdefault(entry["shard"], []).append(entry["keys"].removesuffix(".key"))
+        self.shards = list(shards.values())
+        self.replicas = [name for shard in self.shards for name in shard]
+
+    def daemon(self, *command):
+        with open(self.folder / f"{Path(command[0]).name}.log", "w") as log:
+            process = subprocess.Popen([str(word) for word in command], stdout=log, stderr=log)
+        self.exits.callback(process.wait)
+        self.exits.callback(process.kill)
+
+    def url(self):
+        """By default the endpoint of a replica that is neither killed nor stopped alone."""
+        return f"http://{self.address(self.shards[0][2])}"
+
+    def wallet(self, *words):
+        return run("smt-node", "wallet", "--rpc", self.endpoint, *words, env=self.environment)
+
+    def pay(self, amount, *flags):
+        key = self.folder / "payer.key"
+        self.wallet("send", "--key-file", key, "--to", self.payee, "--amount", amount, "--genesis-hash", self.hash, *flags)
+
+    def balance(self, address):
+        return int(re.search(r'"balance": ?"?(\d+)', self.wallet("--json", "balance", address))[1])
+
+    def draw_from_faucet(self, address):
+        self.wallet("genesis", "--hash", self.hash)
+        self.wallet("faucet", address)
+        until("the faucet's money has arrived", lambda: self.balance(address) > 0)
+        say("the faucet pays")
+
+    def pid(self, name):
+        return int(inspect(self.container(name), "{{.State.Pid}}"))
+
+    def kill(self, name):
+        # Not 'podman kill', which counts as a wish to keep the container stopped.
+        pid = self.pid(name)
+        check(pid > 0, f"{name} does not run")
+        os.kill(pid, signal.SIGKILL)
+        return pid
+
+    def wait_ready(self, names):
+        for name in names:
+            until(f"{name} is ready", lambda: probe(self.address(name)))
+
+    def inspect_more(self):
+        """Checks what only this deployment promises."""
+
+    def exercise(self):
+        self.start()
+        self.wait_ready(self.replicas)
+        self.endpoint = self.url()
+        self.inspect_more()
+        payer = Payer(self)
+        self.exits.callback(payer.done.set)
+        payer.start()
+        payer.pays("after the start")
+
+        killed = {shard[0]: self.kill(shard[0]) for shard in self.shards}
+        payer.pays(f"after SIGKILL for {', '.join(killed)}")
+        for name, pid in killed.items():
+            until(f"{name} is restarted", lambda: self.pid(name) not in (0, pid))
+        self.wait_ready(killed)
+
+        stopped = [shard[1] for shard in self.shards]
+        for name in stopped:
+            self.stop_node(name)
+        payer.pays(f"with the restarted replicas and without {', '.join(stopped)}")
+        for name in stopped:
+            self.start_node(name)
+        self.wait_ready(stopped)
+
+        self.restart()
+        self.wait_ready(self.replicas)
+        self.endpoint = self.url()
+        payer.pays("after a restart of everything")
+        payer.done.set()
+        payer.join()
+        check(not payer.error, f"the last payment has failed: {payer.error}")
+        paid = payer.count * (payer.count + 1) // 2
+        until(f"the payee has {paid}", lambda: check((has := self.balance(self.payee)) == paid, f"it has {has}") or True)
+        say(f"the payee has exactly the {paid} of {payer.count} payments")
+
+    def save_logs(self):
+        for name in attempt("podman", "ps", "--all", "--format", "{{.Names}}").stdout.split():
+            logs = attempt("podman", "logs", name)
+            (self.folder / f"{name}.log").write_text(logs.stdout + logs.stderr)
+
+
+class Containers(Deployment):
+    """One container for each node, which Podman restarts."""
+
+    def address(self, name):
+        return f"{ip_of(self.container(name))}:9401"
+
+    def stop_node(self, name):
+        run("podman", "stop", self.container(name))
+        code = inspect(self.container(name), "{{.State.ExitCode}}")
+        check(code == "0", f"{name} has ended with {code} after SIGTERM")
+
+    def start_node(self, name):
+        run("podman", "start", self.container(name))
+
+
+# --- The four deployments -------------------------------------------------------------------------------------------
+
+
+class Image(Containers):
+    def container(self, name):
+        return name
+
+    def start(self):
+        self.found(1, [f"ada-{number}:9400" for number in (1, 2, 3)])
+        run("podman", "network", "create", "trial")
+        self.create()
+
+    def create(self):
+        for name in self.replicas:
+            key = self.folder / f"keys/{name}.key"
+            os.chown(key, 900, 900)
+            public = [f"--volume={self.folder}/net/{file}:/net/{file}:ro" for file in ("genesis.bin", "network.toml")]
+            run("podman", "run", "--detach", "--name", name, "--restart", "unless-stopped", "--network", "trial", "--read-only",
+                *public, "--volume", f"{key}:/replica.key:ro", "--volume", f"{name}:/state", IMAGE,
+                "run", "--genesis", "/net/genesis.bin", "--address-book", "/net/network.toml", "--keys", "/replica.key")
+
+    def inspect_more(self):
+        run("podman", "healthcheck", "run", self.replicas[0])
+        say("the image's health check passes")
+
+    def restart(self):
+        run("podman", "rm", "--force", *self.replicas)
+        self.create()
+
+
+class Compose(Containers):
+    def container(self, name):
+        # The key replica-4-1 belongs to the service replica-4, whose first container has the same ending.
+        return f"smt-{name}"
+
+    def compose(self, *words):
+        return run("docker-compose", "-f", DEPLOY / "compose.yml", "-f", DEPLOY / "compose.tls.yml", *words, env=self.variables)
+
+    def start(self):
+        caddy = 'ENV XDG_DATA_HOME=/data\nCMD ["caddy", "run", "--config", "/etc/caddy/Caddyfile", "--adapter", "caddyfile"]'
+        build_stand_in("localhost/caddy", "caddy", caddy)
+        engine = self.work / "engine.sock"
+        engine.unlink(missing_ok=True)
+        self.daemon("podman", "system", "service", "--time", 0, f"unix://{engine}")
+        until("Podman serves Docker's interface", engine.exists)
+        self.ports = {name: str(free_port()) for name in ("PORT", "HTTP_PORT", "HTTPS_PORT")}
+        images = {"IMAGE": IMAGE, "PROXY_IMAGE": "localhost/caddy"}
+        self.variables = {**os.environ, **self.ports, **images, "DOMAIN": "localhost", "DOCKER_HOST": f"unix://{engine}"}
+        self.compose("up", "--detach")
+        self.read_book(until("the network is founded", lambda: self.read("faucet-1", "/net/founded", "/net/network.toml")))
+        authority = until("Caddy has a certificate", lambda: self.read("proxy-1", "/data/caddy/pki/authorities/local/root.crt"))
+        (self.folder / "authority.crt").write_text(authority)
+        self.environment["SSL_CERT_FILE"] = str(self.folder / "authority.crt")
+
+    def read(self, name, *files):
+        return run("podman", "exec", self.container(name), "cat", *files)
+
+    def through_proxy(self, *arguments):
+        context = ssl.create_default_context(cafile=self.folder / "authority.crt")
+        return request(http.client.HTTPSConnection(f"localhost:{self.ports['HTTPS_PORT']}", timeout=10, context=context), *arguments)
+
+    def url(self):
+        until("the faucet is ready behind the proxy", lambda: self.through_proxy("/readyz")[0] == 200)
+        return f"https://localhost:{self.ports['HTTPS_PORT']}"
+
+    def inspect_more(self):
+        for name in self.replicas:
+            keys = run("podman", "exec", self.container(name), "find", "/net", "/state", "-name", "*.key", "!", "-name", "identity.key")
+            check(keys == f"/state/operator/keys/{name}.key", f"{name} can read {keys}")
+        say("each replica has only its own key")
+        direct = lambda *arguments: request(http.client.HTTPConnection(f"127.0.0.1:{self.ports['PORT']}", timeout=10), *arguments)
+        token = tomllib.loads(self.read("faucet-1", "/state/node/admin.toml"))["token"]
+        call = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "admin_setLogLevel", "params": {"filter": "warn"}})
+        admin = ("/", call, {"Authorization": f"Bearer {token}", "Content-Type": "application/json"})
+        check('"result"' in direct(*admin)[1] and '"error"' in self.through_proxy(*admin)[1], "the proxy passes the admin token on")
+        check((direct("/metrics")[0], self.through_proxy("/metrics")[0]) == (200, 404), "the proxy serves the metrics")
+        upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
+        check(self.through_proxy("/", None, upgrade)[0] == 101, "the proxy opens no WebSocket")
+        say("the proxy passes WebSockets on, but neither the admin token nor the metrics")
+        self.draw_from_faucet(self.payer)
+
+    def restart(self):
+        self.compose("down")
+        self.compose("up", "--detach")
+
+
+class Systemd(Deployment):
+    def shell(self, script):
+        return run("podman", "exec", "machine", "sh", "-ec", script)
+
+    def install(self):
+        if self.options.program.is_dir():
+            run("podman", "cp", only(self.options.program, "*.deb"), "machine:/smt-node.deb")
+            self.shell("apt-get install -y --no-install-recommends /smt-node.deb")
+        else:
+            self.shell("""
+                install -m 755 /program/bin/smt-node /usr/local/bin/
+                install -D -m 644 -t /usr/local/lib/systemd/system /deploy/smt-node@.service
+                useradd --system --home-dir /var/lib/smt --shell /usr/sbin/nologin smt
+            """)
+
+    def start(self):
+        build_stand_in("localhost/systemd", "systemd dbus libstdc++6", 'STOPSIGNAL SIGRTMIN+3\nCMD ["/lib/systemd/systemd"]')
+        self.found(1, [f"machine:{port}" for port in (9400, 9402, 9404)])
+        run("podman", "network", "create", "trial")
+        given = {self.folder: "/given", self.work / "program": "/program", DEPLOY: "/deploy"}
+        # Without the capability, systemd silently leaves out the unit's sandbox.
+        run("podman", "run", "--detach", "--name", "machine", "--hostname", "machine", "--network", "trial", "--systemd", "always",
+            "--cap-add", "SYS_ADMIN", *(f"--volume={outside}:{inside}:ro" for outside, inside in given.items()), "localhost/systemd")
+        until("systemd runs", lambda: self.shell("systemctl is-active multi-user.target"))
+        self.install()
+        self.shell("""
+            install -D -m 644 -t /etc/smt /given/net/genesis.bin /given/net/network.toml
+            install -D -m 600 -o smt -t /etc/smt/keys /given/keys/ada-*.key
+            for n in 1 2 3; do printf 'SMT_RETAIN_BYTES=35000000000\\nSMT_RPC_ADDR=0.0.0.0:950%s\\n' $n >/etc/smt/ada-$n.env; done
+            systemctl enable --now smt-node@ada-1 smt-node@ada-2 smt-node@ada-3
+        """)
+
+    def address(self, name):
+        return f"{ip_of('machine')}:950{name[-1]}"
+
+    def pid(self, name):
+        return int(self.shell(f"systemctl show --value --property MainPID smt-node@{name}"))
+
+    def kill(self, name):
+        pid = self.pid(name)
+        self.shell(f"systemctl kill --signal KILL smt-node@{name}")
+        return pid
+
+    def inspect_more(self):
+        self.shell("smt-node status --state /var/lib/smt/ada-1")
+        mounts = self.shell(f"cat /proc/{self.pid('ada-1')}/mounts")
+        check(re.search(r"^\S+ / \S+ ro,", mounts, re.MULTILINE), "the unit's sandbox is not in force")
+        say("the unit's sandbox is in force")
+
+    def stop_node(self, name):
+        result = self.shell(f"systemctl stop smt-node@{name}; systemctl show --value --property Result smt-node@{name}")
+        check(result == "success", f"{name} has ended with {result} after SIGTERM")
+
+    def start_node(self, name):
+        self.shell(f"systemctl start smt-node@{name}")
+
+    def restart(self):
+        run("podman", "stop", "--time", 60, "machine")
+        run("podman", "start", "machine")
+
+    def save_logs(self):
+        (self.folder / "journal.log").write_text(attempt("podman", "exec", "machine", "journalctl").stdout)
+
+
+class Helm(Containers):
+    def container(self, name):
+        return f"smt-{name}-0-node"
+
+    def kubectl(self, *words, **options):
+        return run("kubectl", *words, **options)
+
+    def objects(self, kind):
+        return {item["metadata"]["name"]: item for item in json.loads(self.kubectl("get", kind, "-o", "json"))["items"]}
+
+    def start_cluster(self):
+        folder, token = self.folder, secrets.token_hex()
+        store, peers, api = (f"127.0.0.1:{free_port()}" for _ in range(3))
+        run("openssl", "genrsa", "-out", folder / "accounts.pem", 2048)
+        (folder / "tokens.csv").write_text(f"{token},admin,admin,system:masters\n")
+        os.environ["KUBECONFIG"] = str(folder / "kubeconfig")
+        (folder / "kubeconfig").write_text(json.dumps({
+            "clusters": [{"name": "trial", "cluster": {"server": f"https://{api}", "insecure-skip-tls-verify": True}}],
+            "users": [{"name": "admin", "user": {"token": token}}],
+            "contexts": [{"name": "trial", "context": {"cluster": "trial", "user": "admin", "namespace": "trial"}}],
+            "current-context": "trial",
+        }))
+        self.daemon("etcd", "--data-dir", folder / "etcd", "--unsafe-no-fsync", "--listen-peer-urls", f"http://{peers}",
+                    "--listen-client-urls", f"http://{store}", "--advertise-client-urls", f"http://{store}")
+        self.daemon("kube-apiserver", "--etcd-servers", f"http://{store}", "--bind-address", "127.0.0.1",
+                    "--secure-port", api.split(":")[1],
+                    "--advertise-address", "192.0.2.1", "--cert-dir", folder / "certificates", "--token-auth-file", folder / "tokens.csv",
+                    "--authorization-mode", "RBAC", "--service-cluster-ip-range", "10.79.0.0/24", "--service-account-issuer", "trial",
+                    "--service-account-key-file", folder / "accounts.pem", "--service-account-signing-key-file", folder / "accounts.pem")
+        until("the API server is ready", lambda: self.kubectl("get", "--raw", "/readyz"))
+        self.daemon("kube-controller-manager", "--kubeconfig", folder / "kubeconfig", "--leader-elect=false", "--secure-port", 0,
+                    "--controllers", "statefulset,deployment,replicaset,disruption,serviceaccount")
+        self.kubectl("create", "namespace", "trial")
+        self.kubectl("label", "namespace", "trial", "pod-security.kubernetes.io/enforce=restricted")
+        until("the controllers run", lambda: self.objects("serviceaccounts"))
+
+    def make_prover(self):
+        """Returns the line for the description, and the chart's values."""
+        circuits = self.folder / "circuits"
+        circuits.mkdir()
+        for ending in ("r1cs", "wasm"):
+            shutil.copy(self.options.circuits / f"step-3-3-2.{ending}", circuits)
+        say("making the key for proofs")
+        run("smt-node", "zk", "setup", "--replicas", 3, "--circuits", circuits, "--out", self.folder / "proof.vk")
+        build_image(self.work / "program", "localhost/smt-prover:trial", "--target", "prover", "--build-context", f"circuits={circuits}")
+        shutil.rmtree(circuits)
+        return ['verifying_key = "proof.vk"'], ["--set", "provers.triangles={root},provers.image=localhost/smt-prover:trial"]
+
+    def start(self):
+        lines, values = self.make_prover() if self.options.circuits else ([], [])
+        faucet = f'faucet = {{ account = "{new_key(self.folder / "faucet.key")}", balance = 1_000_000_000_000 }}'
+        self.found(3, [f"smt-ada-{number}:9400" for number in range(1, 10)], faucet, *lines)
+        self.start_cluster()
+        self.keys = {name: self.folder / f"keys/{name}.key" for name in self.replicas} | {"faucet": self.folder / "faucet.key"}
+        for name, file in self.keys.items():
+            self.kubectl("create", "secret", "generic", name, "--from-file", file)
+        run("helm", "lint", "--strict", DEPLOY / "helm")
+        run("helm", "install", "smt", DEPLOY / "helm", "--set-file", f"addressBook={self.folder}/net/network.toml",
+            "--set-file", "genesis=/dev/stdin", "--set", f"image={IMAGE},replicas.operator=ada,followers.count=1,faucet.secret=faucet",
+            *values, input=run("base64", self.folder / "net/genesis.bin"))
+        self.pods = [f"{name}-0" for name in self.objects("statefulsets,deployments")]
+        run("podman", "network", "create", "trial")
+        replicas = [f"smt-{name}-0" for name in self.replicas]
+        self.play(*replicas)
+        # Followers exit until there is a replica to join through, and Podman would restart them without a pause.
+        self.wait_ready(self.replicas)
+        self.play(*(pod for pod in self.pods if pod not in replicas))
+        say(f"the API server has admitted {len(self.pods)} pods under the policy 'restricted'")
+
+    def named_pods(self):
+        """The API server's pods. That of a Deployment has a random name, so it is listed as that of a StatefulSet would be."""
+        return {re.sub(r"^(smt-prover-root)-.*", r"\1-0", name): pod for name, pod in self.objects("pods").items()}
+
+    def play(self, *names):
+        """Runs pods of the API server, as a kubelet would."""
+        pods = until("the controllers have created their pods", lambda: (pods := self.named_pods()).keys() >= {*names} and pods)
+        services, mounted = self.objects("services"), self.objects("secrets,configmaps")
+        for name in names:
+            spec, labels = pods[name]["spec"], pods[name]["metadata"]["labels"]
+            for volume in spec.get("volumes", []):
+                self.provide(volume, mounted)
+            for container in spec["containers"]:
+                # Podman would publish the ports on this machine, and probe with a curl in the image.
+                for field in ("ports", "startupProbe", "livenessProbe", "readinessProbe"):
+                    container.pop(field, None)
+            aliases = [f"alias={service}" for service, item in services.items() if item["spec"]["selector"].items() <= labels.items()]
+            pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
+            run("podman", "kube", "play", "--network", f"trial:{','.join(aliases or [f'alias={name}'])}", "-", input=json.dumps(pod))
+
+    def provide(self, volume, mounted):
+        """Replaces a volume with a folder that has the owner and modes which fsGroup gives it."""
+        if claim := volume.pop("persistentVolumeClaim", None):
+            name, mode, files = claim["claimName"], None, {}
+        else:
+            source = volume.pop("secret", None) or volume.pop("configMap")
+            name, mode = source.get("secretName") or source["name"], source["defaultMode"]
+            item = mounted[name]
+            decode = str.encode if item["kind"] == "ConfigMap" else base64.b64decode
+            files = {file: decode(text) for file, text in item["data"].items()}
+            files |= {file: base64.b64decode(text) for file, text in item.get("binaryData", {}).items()}
+        folder = self.folder / "volumes" / name
+        if not folder.exists():
+            folder.mkdir(parents=True)
+            os.chown(folder, 0, 900)
+            folder.chmod(0o2775)
+            for file, content in files.items():
+                (folder / file).write_bytes(content)
+                (folder / file).chmod(mode)
+        volume["hostPath"] = {"path": str(folder), "type": "Directory"}
+
+    def wait_ready(self, names):
+        """Waits until the probes of these nodes pass, and tells the API server."""
+        pods = self.objects("pods")
+        for name in names:
+            container = pods[f"smt-{name}-0"]["spec"]["containers"][0]
+            ports = {port["name"]: port["containerPort"] for port in container["ports"]}
+            for kind in ("startupProbe", "livenessProbe", "readinessProbe"):
+                get = container[kind]["httpGet"]
+                until(f"{name} passes its {kind}", lambda: probe(f"{ip_of(self.container(name))}:{ports[get['port']]}", get["path"]))
+            status = {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}
+            self.kubectl("patch", "pod", f"smt-{name}-0", "--subresource", "status", "--patch", json.dumps(status))
+
+    def url(self):
+        self.wait_ready(["followers", "faucet"])
+        return f"http://{self.address('followers')}"
+
+    def inspect_more(self):
+        for name in [*self.keys, "followers"]:
+            seen = run("podman", "exec", self.container(name), "sh", "-c", "cat /keys/* /run/secrets/kubernetes.io/*/token; true")
+            check(seen == (self.keys[name].read_text().strip() if name in self.keys else ""), f"{name} has other secrets than its own")
+        say("each pod has only its own secret")
+        follower, self.endpoint = self.endpoint, f"http://{self.address('faucet')}"
+        self.draw_from_faucet(new_key(self.folder / "stranger.key"))
+        self.endpoint = follower
+
+    def evict(self, name):
+        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": f"smt-{name}-0"}}
+        path = f"/api/v1/namespaces/trial/pods/smt-{name}-0/eviction"
+        return attempt("kubectl", "create", "--raw", path, "-f", "-", input=json.dumps(eviction))
+
+    def stop_node(self, name):
+        until(f"the budget lets {name} go", lambda: self.evict(name).returncode == 0)
+        super().stop_node(name)
+        run("podman", "pod", "rm", "--force", f"smt-{name}-0")
+        other = next(shard[0] for shard in self.shards if name in shard)
+        check("disruption budget" in self.evict(other).stderr, f"the budget lets {other} go as well as {name}")
+        say(f"the budget lets {name} go, and then keeps {other}")
+
+    def start_node(self, name):
+        self.play(f"smt-{name}-0")
+
+    def restart(self):
+        self.kubectl("delete", "pods", "--all", "--wait=false")
+        run("podman", "pod", "rm", "--all", "--force")
+        self.play(*self.pods)
+
+    def exercise(self):
+        super().exercise()
+        if self.options.circuits:
+            os.kill(int(inspect("smt-prover-root-0-prover", "{{.State.Pid}}")), signal.SIGKILL)
+            self.pay(1_000_000, "--wait", "proven", "--timeout", 6 * PATIENCE)
+            say("a payment is proven after SIGKILL for the prover")
+
+
+DEPLOYMENTS = {
+    "image": (Image, []),
+    "compose": (Compose, ["docker-compose"]),
+    "systemd": (Systemd, []),
+    "helm": (Helm, ["helm", "kubectl", "kube-apiserver", "kube-controller-manager", "etcd", "openssl"]),
+}
+
+
+def show(name, work, options):
+    """Runs one deployment, and returns its line of the summary."""
+    say(f"== {name}")
+    folder, started = work / name, time.monotonic()
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir(mode=0o700)
+    os.environ.update(SMT_WALLET_DIR=str(folder / "wallet"), KUBECACHEDIR=str(folder / "cache"))
+    deployment = DEPLOYMENTS[name][0](work, folder, options)
+    with deployment.exits:
+        try:
+            deployment.exercise()
+            return f"ok, {time.monotonic() - started:.0f} s"
+        except Failed as error:
+            say(f"error: {error}")
+            return f"FAILED; the logs are in {folder}"
+        finally:
+            deployment.save_logs()
+            clear_podman()
+
+
+def prepare(work, program):
+    """Puts the program on the path, and makes IMAGE."""
+    prefix = work / "program"
+    shutil.rmtree(prefix, ignore_errors=True)
+    (prefix / "bin").mkdir(parents=True)
+    os.environ["PATH"] = f"{prefix}/bin:{os.environ['PATH']}"
+    if program.is_dir():
+        run("tar", "-xzf", only(program, "*-linux.tar.gz"), "-C", prefix, "--strip-components", 1)
+        set_up_podman(work)
+        run("podman", "tag", load_image(program), IMAGE)
+    else:
+        shutil.copy2(program, prefix / "bin/smt-node")
+        # The program needs the libraries of the system that has compiled it.
+        set_up_podman(work, platform.freedesktop_os_release()["VERSION_CODENAME"])
+        build_image(prefix, IMAGE)
+
+
+def main():
+    parser = argparse.ArgumentParser(usage=argparse.SUPPRESS, description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("program", type=Path, help=argparse.SUPPRESS)
+    parser.add_argument("names", nargs="*", help=argparse.SUPPRESS)
+    parser.add_argument("--circuits", type=Path, help=argparse.SUPPRESS)
+    parser.add_argument("--work", type=Path, default=ROOT / "target/deployments", help=argparse.SUPPRESS)
+    options = parser.parse_intermixed_args()
+    names, work = options.names or list(DEPLOYMENTS), options.work.resolve()
+    check(DEPLOYMENTS.keys() >= {*names}, f"the deployments are {', '.join(DEPLOYMENTS)}")
+    check(options.program.exists(), f"there is no program {options.program}")
+    tools = [tool for name in names for tool in DEPLOYMENTS[name][1]]
+    missing = [tool for tool in tools if not shutil.which(tool)]
+    check(not missing, f"this machine lacks {', '.join(missing)}; see --help")
+
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    os.umask(0o022)
+    for variable in [name for name in os.environ if name.startswith("SMT_")]:
+        del os.environ[variable]
+    prepare(work, options.program)
+    results = {name: show(name, work, options) for name in names}
+    run("podman", "image", "prune", "--force")
+    for name, result in results.items():
+        print(f"{name:8} {result}")
+    if "helm" in names and not options.circuits:
+        print("prover   SKIPPED: no --circuits")
+    return any(result.startswith("FAILED") for result in results.values())
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except Failed as error:
+        sys.exit(f"error: {error}")

@@ -1,0 +1,211 @@
+#!/usr/bin/env python3
+"""Tries the files of scripts/release as their users would, in containers of a bare Debian 12 that have no network.
+
+  scripts/release-check FILES [CHECK…] [--commit REVISION] [--work DIR]
+
+  FILES     the folder with the files, such as target/dist/files
+  contents  every file is there and has its checksum, the program accepts its circuits, and --version names the commit (default: HEAD)
+  archive   from unpacking it: a payment and a shared object's call within one minute, and a verified proof within ten
+  old-cpu   payment, call and a restart on an emulated processor without AVX and SSE 4, which also verifies the proof of 'archive'
+  deb       installs the package, pays and calls, and purges it, which has to leave keys and stores alone
+  image     loads the image, pays and calls
+  services  scripts/deployments with the image and with the package's unit: payments across kills and restarts
+
+  --work DIR  for images and logs (default: the folder 'containers' beside FILES)
+
+Without a name, all run. It needs root and a Debian mirror. 'scripts/packages --from FILES' tries the client libraries.
+"""
+
+import argparse
+import re
+import signal
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from containers import BASE, PATIENCE, ROOT, Failed, build_stand_in, check, clear_podman, load_image, only, run, say, set_up_podman, until
+
+FIRST_STEPS_SECONDS_MAX = 60
+PROOF_SECONDS_MAX = 600
+FILES = ["*-linux.tar.gz", "*.deb", "*-image.tar.gz", "*-book.tar.gz", "*-dependencies.txt", "*.tgz", "*.whl", "smt-client-*.crate",
+         "smt-object-[0-9]*.crate"]
+INSTALLED = ["lib/systemd/system/smt-node@.service", "share/man/man1/smt-node.1.gz", "share/man/man1/smt-node-wallet-send.1.gz",
+             "share/zsh/site-functions/_smt-node", "share/fish/vendor_completions.d/smt-node.fish", "share/doc/smt-node/book/index.html",
+             "share/doc/smt-node/dependencies.txt", "share/doc/smt-node/deploy/compose.yml"]
+CIRCUITS = ["step-3-3-2", "step-2-9-7", "join", "transfer-16"]
+EMULATOR = "qemu-x86_64 -cpu qemu64"
+
+
+class Machine:
+    """A container with the files in /files. An ordinary user works in /user, which is the folder WORK/checks/NAME."""
+
+    def __init__(self, options, name, image=BASE, prefix="/usr/local"):
+        self.name, self.prefix, self.home = name, prefix, options.work / "checks" / name
+        run("rm", "-rf", self.home)
+        run("install", "-d", "-o", 900, "-g", 900, self.home)
+        run("podman", "run", "--detach", "--init", "--name", name, "--network", "none", "--no-healthcheck", "--workdir", "/user",
+            f"--volume={options.files}:/files:ro", f"--volume={self.home}:/user", "--entrypoint", "sleep", image, "infinity")
+
+    def shell(self, script, expected="", user="900:900", seconds=PATIENCE):
+        output = run("podman", "exec", "--user", user, "--env", "HOME=/user", self.name, "bash", "-eo", "pipefail", "-c", script,
+                     timeout=seconds)
+        check(re.search(expected, output), f"{script}\nprinted\n{output}\ninstead of {expected}")
+        return output
+
+    def as_root(self, script, expected=""):
+        return self.shell(script, expected, user="0:0")
+
+    def unpack(self):
+        self.as_root(f"tar -xzf /files/*-linux.tar.gz -C {self.prefix} --strip-components 1")
+
+    def start_network(self, flags=""):
+        self.shell(f": >net.txt; (smt-node dev {flags} >net.txt || echo ended >net.txt) &>>dev.log &")
+        self.banner = until("the network starts", lambda: re.search("Ctrl-C|^ended", (self.home / "net.txt").read_text())).string
+        check("Ctrl-C" in self.banner, f"smt-node dev has ended:\n{(self.home / 'dev.log').read_text()}")
+        # In the payer's shard, so that the proof of a payment also covers the new balance.
+        self.payee = self.printed(r"dev3 .* (smtdev1\w+)")
+
+    def printed(self, pattern):
+        found = re.search(pattern, self.banner)
+        check(found, f"smt-node dev has printed nothing like {pattern}:\n{self.banner}")
+        return found[1]
+
+    def pay(self, amount, stage, seconds):
+        send = f"smt-node wallet send --to {self.payee} --amount {amount} --passphrase-file pass --wait {stage} --timeout {seconds}"
+        self.shell(send, rf"(?s)paid {amount} .*receipt verified", seconds=seconds + PATIENCE)
+
+    def first_steps(self):
+        """Pays 250, publishes a counter and calls it, as the book's first pages do."""
+        seed = self.printed(r"dev0 .* seed (\w+)")
+        self.shell("umask 077; echo correct horse battery staple >pass")
+        self.shell(f"echo {seed} | smt-node wallet import --name alice --key-file - --passphrase-file pass")
+        self.pay(250, "final", 60)
+        published = self.shell(f"smt-node object publish {self.prefix}/share/smt-node/programs/counter.wasm --json", r"smtdev1\w+")
+        self.counter = re.search(r"smtdev1\w+", published)[0]
+        self.shell(f"smt-node object call {self.counter} add 2", "^2$")
+
+    def verify_proof(self):
+        self.shell("smt-node light verify state.bin --development --genesis $(cat genesis.txt)", r"\b1000000255\b")
+
+
+def contents(options):
+    for pattern in FILES:
+        only(options.files, pattern)
+    listed = re.findall(r"^(.*): OK$", run("sha256sum", "--check", "--strict", "SHA256SUMS", cwd=options.files, env={}), re.M)
+    others = {file.name for file in options.files.iterdir()} - {*listed, "SHA256SUMS"}
+    check(not others, f"SHA256SUMS lacks {', '.join(others)}")
+    machine = Machine(options, "contents")
+    machine.unpack()
+    machine.shell(f"cd {machine.prefix}; ls {' '.join(INSTALLED)}; source share/bash-completion/completions/smt-node; complete -p smt-node")
+    for name in CIRCUITS:
+        machine.shell(f"smt-node zk circuit unpacked --name {name}; rm unpacked")
+    commit = run("git", "rev-parse", "--verify", f"{options.commit}^{{commit}}", cwd=ROOT)
+    return machine.shell("smt-node --version", commit[:12])
+
+
+def archive(options):
+    machine = Machine(options, "archive")
+    machine.shell("! command -v cargo cc node python3")
+    started = time.monotonic()
+    machine.unpack()
+    machine.start_network()
+    machine.first_steps()
+    called = time.monotonic() - started
+    say(f"payment and call after {called:.0f} s; waiting for a proof, whose progress is in {machine.home}/dev.log")
+    check(called <= FIRST_STEPS_SECONDS_MAX, f"that is more than {FIRST_STEPS_SECONDS_MAX} s")
+
+    machine.pay(5, "proven", PROOF_SECONDS_MAX)
+    (machine.home / "genesis.txt").write_text(machine.printed(r"(?m)^genesis +(\w+)"))
+    machine.shell(f"smt-node light fetch --account {machine.payee} --out state.bin")
+    machine.verify_proof()
+    proven = time.monotonic() - started
+    check("making the development key" in (machine.home / "dev.log").read_text(), "the prover had a key, which a new user has not")
+    only(machine.home / ".cache/smt-node", "*.key")
+    check(proven <= PROOF_SECONDS_MAX, f"the proof took {proven:.0f} s, which is more than {PROOF_SECONDS_MAX} s")
+    return f"payment and call after {called:.0f} s, verified proof after {proven:.0f} s"
+
+
+def old_cpu(options):
+    build_stand_in("localhost/emulator", "qemu-user", "")
+    machine = Machine(options, "old-cpu", "localhost/emulator", prefix="/opt")
+    # The loader appends "(supported)" to each level of instructions that the processor has.
+    machine.shell(f"{EMULATOR} /lib64/ld-linux-x86-64.so.2 --help", r"x86-64-v3\n *x86-64-v2\n")
+    machine.unpack()
+    machine.as_root(f"""cd /usr/bin; printf '#!/bin/sh\\nexec {EMULATOR} /opt/bin/smt-node "$@"\\n' >smt-node; chmod +x smt-node""")
+    flags = "--shards 1 --state net --prove=false"
+    machine.start_network(flags)
+    machine.first_steps()
+    machine.shell("kill -9 $(cat net/lock); until grep -q ^ended net.txt; do sleep 1; done")
+    machine.start_network(flags)
+    machine.shell(f"smt-node object call {machine.counter} add 3", "^5$")
+    proof = [options.work / "checks/archive" / name for name in ("state.bin", "genesis.txt")]
+    check(all(file.exists() for file in proof), "there is no proof to verify; the check 'archive' has to pass first")
+    run("cp", "--preserve", *proof, machine.home)
+    machine.verify_proof()
+
+
+def deb(options):
+    machine = Machine(options, "deb", prefix="/usr")
+    machine.as_root("apt-get install -y /files/*.deb; id smt")
+    machine.as_root("dpkg --verify smt-node", "^$")
+    machine.start_network("--prove=false")
+    machine.first_steps()
+    kept = "/etc/smt/keys/ada-1.key /var/lib/smt/ada-1/store"
+    machine.as_root(f"for file in {kept}; do install -D /dev/null $file; done; apt-get purge -y smt-node; ls {kept}")
+    machine.as_root("find /usr -name '*smt-node*'", "^$")
+
+
+def image(options):
+    machine = Machine(options, "image", load_image(options.files))
+    machine.start_network()
+    machine.printed(r"proofs +(made)")
+    machine.first_steps()
+
+
+def services(options):
+    done = subprocess.run([ROOT / "node/tests/system/deployments.py", options.files, "image", "systemd", "--work", options.work])
+    check(done.returncode == 0, "scripts/deployments has failed")
+
+
+CHECKS = {"contents": contents, "archive": archive, "old-cpu": old_cpu, "deb": deb, "image": image, "services": services}
+
+
+def show(name, options):
+    """Runs one check, and returns its line of the summary."""
+    say(f"== {name}")
+    try:
+        remark = CHECKS[name](options)
+        return f"ok: {remark}" if remark else "ok"
+    except (Failed, subprocess.TimeoutExpired) as error:
+        say(f"error: {error}")
+        return f"FAILED; the logs are in {options.work}"
+    finally:
+        clear_podman()
+
+
+def main():
+    parser = argparse.ArgumentParser(usage=argparse.SUPPRESS, description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("files", type=Path, help=argparse.SUPPRESS)
+    parser.add_argument("names", nargs="*", default=list(CHECKS), help=argparse.SUPPRESS)
+    parser.add_argument("--commit", default="HEAD", help=argparse.SUPPRESS)
+    parser.add_argument("--work", type=Path, help=argparse.SUPPRESS)
+    options = parser.parse_intermixed_args()
+    options.files = options.files.resolve()
+    options.work = (options.work or options.files.parent / "containers").resolve()
+    check(CHECKS.keys() >= {*options.names}, f"the checks are {', '.join(CHECKS)}")
+    check((options.files / "SHA256SUMS").is_file(), f"{options.files} has no SHA256SUMS; scripts/release makes the files")
+
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    set_up_podman(options.work)
+    results = {name: show(name, options) for name in options.names}
+    for name, result in results.items():
+        print(f"{name:9} {result}")
+    return any(result.startswith("FAILED") for result in results.values())
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except Failed as error:
+        sys.exit(f"error: {error}")

@@ -1,0 +1,14 @@
+// The TypeScript library's part of clients.py.
+import { Connection, Journal, Key, Wallet } from "../../../../sdk/typescript/dist/smt-client.js";
+
+const { endpoints, genesis, secret, folder, receipt, payee, key } = JSON.parse(process.argv[2]);
+const connection = new Connection(endpoints, { genesis });
+const wallet = new Wallet(connection, Key.import(secret), { journal: Journal.inFolder(folder) });
+try {
+  console.log((await connection.verifyReceipt(receipt)).id);
+  console.log((await wallet.pay(payee, 7n, { idempotencyKey: key })).id);
+} catch (error) {
+  console.error(error.message);
+  process.exitCode = 1;
+}
+connection.close();
