@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """BLAKE3 in pure Python (standard library only), written from the BLAKE3 paper.
 
 All three modes and any output length:
@@ -13,12 +12,10 @@ An input of exactly two blocks can be hashed in two steps, which is plain BLAKE3
     last_block(cv, data[64:])          the hash
 
 It is the second origin of the project's test vectors: slow (about 10,000 compressions
-a second) and plain. Running this file checks it against published test vectors and
-exits 1 on a difference.
+a second) and plain. `self_check` compares it with published test vectors.
 """
 
 import struct
-import sys
 
 IV = (
     0x6A09E667, 0xBB67AE85, 0x3C6EF372, 0xA54FF53A,
@@ -219,11 +216,3 @@ def self_check():
     if steps != blake3(data):
         failures.append(f"two blocks in two steps: got {steps.hex()}, want {blake3(data).hex()}")
     return failures
-
-
-if __name__ == "__main__":
-    found = self_check()
-    for line in found:
-        print(line, file=sys.stderr)
-    print("blake3.py:", f"{len(found)} differences" if found else "agrees with the published vectors")
-    sys.exit(1 if found else 0)

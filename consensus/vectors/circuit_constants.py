@@ -1,8 +1,4 @@
-#!/usr/bin/env python3
 """Recomputes the constants of the circuits from the written rules (standard library only).
-
-    circuit_constants.py --check    compares with circuits/lib/, exits 1 on a difference
-    circuit_constants.py --write    writes them
 
 Poseidon. vectors_types.py draws round constants and matrix M with the Grain LFSR of the paper. The partial rounds change one
 element by x^5 and the others only linearly, so they are written as what they are, a linear recurrence. Let
@@ -29,14 +25,11 @@ of its exponents (check_residue). Fp12 = Fp[w]/(w^12 - 18 w^6 +
 """
 
 import random
-import sys
 import textwrap
 from hashlib import sha256
 from math import gcd
 
-sys.dont_write_bytecode = True
-import generated  # noqa: E402
-from vectors_types import FIELD, FULL_ROUNDS, JUB, JUB_L, PARTIAL_ROUNDS, poseidon, poseidon_constants  # noqa: E402
+from vectors_types import FIELD, FULL_ROUNDS, JUB, JUB_L, PARTIAL_ROUNDS, poseidon, poseidon_constants
 
 WIDTHS = range(2, 14)
 WINDOWS = 125
@@ -430,7 +423,3 @@ FILES = {
 
 def files():
     return {name: make() for name, make in FILES.items()}
-
-
-if __name__ == "__main__":
-    sys.exit(generated.run(__doc__, "circuits/lib", files))

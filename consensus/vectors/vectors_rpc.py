@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """The worked example of docs/reference/formats.md, computed a second time from the rules written there.
-
-    consensus/vectors/vectors_rpc.py [FILE]   compares with FILE (default docs/reference/formats.md); exits 1 on the first difference
 
 Recomputed: keys, addresses, the payment, the operation and their signatures, the receipt byte by byte. Verified as a
 client would, offline, by the steps given there: the receipt, proofs that an account is and is not
@@ -9,16 +6,13 @@ in a state, and proofs of what took a seq; each must fail with a bit flipped. Wh
 replicas) and from the text of its rules; nothing comes from the node's code. Standard library only.
 """
 
-import argparse
 import hashlib
 import json
 import pathlib
 import re
-import sys
 
-sys.dont_write_bytecode = True
-from blake3 import blake3, last_block  # noqa: E402
-from vectors_types import FIELD, halves, jub_unpack, jub_verify, leaf as header_leaf, poseidon, poseidon_many  # noqa: E402
+from blake3 import blake3, last_block
+from vectors_types import FIELD, halves, jub_unpack, jub_verify, leaf as header_leaf, poseidon, poseidon_many
 
 FILE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "reference" / "formats.md"
 
@@ -29,6 +23,10 @@ P = 2**255 - 19
 ORDER = 2**252 + 27742317777372353535851937790883648493
 D = -121665 * pow(121666, P - 2, P) % P
 ROOT_OF_MINUS_ONE = pow(2, (P - 1) // 4, P)
+
+
+class Differs(Exception):
+    """The example is not what the rules give."""
 
 
 class Refused(Exception):
@@ -464,15 +462,20 @@ def must_fail(name, data, bits, check):
             check(flipped(data, bit))
         except Refused:
             continue
-        sys.exit(f"{name}: with bit {bit} flipped it still verifies")
+        raise Differs(f"{name}: with bit {bit} flipped it still verifies")
     print(f"ok {name}: {len(bits)} flipped bits are refused")
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("file", nargs="?", default=FILE, type=pathlib.Path, metavar="FILE")
-    text = parser.parse_args().file.read_text()
+def differences():
+    """The first value of the example that differs, or that is refused; empty if all agree."""
+    try:
+        check_example(FILE.read_text())
+    except (Differs, Refused) as error:
+        return [f"{FILE.name}: {error}"]
+    return []
 
+
+def check_example(text):
     contexts = dict(re.findall(r"^\| `(\w+)` \| `(smt 2026[^`]*)` \|$", text, re.M))
     values = dict(re.findall(r"^\| ([^|`]+) \| `([^`]*)` \|$", text, re.M))
     replicas = json.loads(re.search(r'```json\n(\{\s*"0": "[^}]*\})', text).group(1))
@@ -485,7 +488,7 @@ def main():
     def same(name, got):
         got = got.hex() if isinstance(got, bytes) else got
         if values[name] != got:
-            sys.exit(f"{name}: the file says {values[name]}, the rules give {got}")
+            raise Differs(f"{name}: the file says {values[name]}, the rules give {got}")
         print("ok", name)
 
     # The payment.
@@ -552,7 +555,7 @@ def main():
         return verify_receipt(H, data, committee, shard, 7, keys)
 
     if check_receipt(given) != (identity, 5):
-        sys.exit("the receipt shows another payment or epoch")
+        raise Differs("the receipt shows another payment or epoch")
     print("ok the receipt verifies offline: final in epoch 5")
     must_fail("receipt", given, range(0, len(given) * 8, 131), check_receipt)
     for index, record in keys.items():
@@ -579,7 +582,7 @@ def main():
             return verify_account(H, data, state_root, 6007, address, value_key)
 
         if check_account(data) != account:
-            sys.exit(f"{name}: it shows another account")
+            raise Differs(f"{name}: it shows another account")
         print(f"ok {name} verifies: {account}")
         must_fail(name, data, range(0, len(data) * 8, 7), check_account)
 
@@ -594,13 +597,6 @@ def main():
             return verify_seq(H, data, state_root, 3, payer + le(seq, 8), value_key, history_keys)
 
         if check_seq(data) != taken:
-            sys.exit(f"{name}: it shows something else")
+            raise Differs(f"{name}: it shows something else")
         print(f"ok {name} verifies: {taken.hex() if taken else 'passed without a payment'}")
         must_fail(name, data, range(0, len(data) * 8, 7), check_seq)
-
-
-if __name__ == "__main__":
-    try:
-        main()
-    except Refused as refused:
-        sys.exit(f"refused: {refused}")

@@ -1,8 +1,4 @@
-#!/usr/bin/env python3
 """Test vectors of the trie, computed a second time from the written rules.
-
-    consensus/vectors/vectors_trie.py --check   compares with trie/vectors/*.json; exits 1 on a difference
-    consensus/vectors/vectors_trie.py --write   writes them; that is approving a change of format
 
 The rules are those in the headers of `lib.rs`, `chunk.rs` and `history.rs` in
 `trie/proof/src`; nothing here comes from their code. This file chooses the cases; the rules in Python are
@@ -10,14 +6,11 @@ in `trie_format.py`, `trie_chunks.py` and `trie_history.py`. Standard library on
 """
 
 import json
-import sys
 
-sys.dont_write_bytecode = True
-import generated  # noqa: E402
-import trie_chunks  # noqa: E402
-import trie_history  # noqa: E402
-from blake3 import blake3  # noqa: E402
-from trie_format import PATH_TRITS, Slot, path_of, proof  # noqa: E402
+import trie_chunks
+import trie_history
+from blake3 import blake3
+from trie_format import PATH_TRITS, Slot, path_of, proof
 
 VALUE_LENGTHS = (0, 1, 16, 32, 63, 64, 65, 100, 1023, 1024)
 KINDS = {"included", "empty slot", "other leaf", "diverging skip"}
@@ -197,7 +190,3 @@ def vectors():
 
 def files():
     return {name: json.dumps(cases, indent=1) + "\n" for name, cases in vectors().items()}
-
-
-if __name__ == "__main__":
-    sys.exit(generated.run(__doc__, "trie/vectors", files, whole=True))

@@ -1,23 +1,17 @@
-#!/usr/bin/env python3
 """Recomputes the test vectors of consensus/types and its crypto crate from the written rules (standard library only).
 
-    vectors_types.py --check    compares with the files, exits 1 on a difference
-    vectors_types.py --write    writes them; a change is a change of format and belongs in the changelog
-
-Nothing here is taken from the Rust code: BLAKE3 is consensus/vectors/blake3.py, ed25519 follows RFC 8032 and ZIP-215, Poseidon
+Nothing here is taken from the Rust code: BLAKE3 is blake3.py, ed25519 follows RFC 8032 and ZIP-215, Poseidon
 draws its constants with the Grain LFSR of its paper, BabyJubJub is EIP-2494, bech32m is BIP-350. poseidon.json and
-babyjub.json beside them come from circomlibjs; --check recomputes those too. Poseidon's constants are written and
+babyjub.json beside them come from circomlibjs; check_circomlib recomputes those too. Poseidon's constants are written and
 checked as well, because the crypto crate reads them from a file.
 """
 
 import json
-import sys
 from functools import lru_cache
 from hashlib import sha512
 
-sys.dont_write_bytecode = True
-import generated  # noqa: E402
-from blake3 import blake3  # noqa: E402
+import generated
+from blake3 import blake3
 
 FOLDER = "consensus"
 CRYPTO = generated.ROOT / FOLDER / "crypto/vectors"
@@ -767,7 +761,3 @@ def poseidon_parameters():
 def files():
     vectors = {name: json.dumps(make(), indent=1, ensure_ascii=False) + "\n" for name, make in FILES.items()}
     return vectors | {"crypto/src/poseidon/parameters.bin": poseidon_parameters()}
-
-
-if __name__ == "__main__":
-    sys.exit(generated.run(__doc__, FOLDER, files, check_circomlib))

@@ -1,4 +1,4 @@
-//! Every record that is hashed or signed, compared with `vectors/records.json`. `consensus/vectors/vectors_types.py --check` recomputes that file
+//! Every record that is hashed or signed, compared with `vectors/records.json`. `consensus/vectors/vectors_types.py` recomputes that file
 //! from the written rules.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::arithmetic_side_effects, reason = "tests")]
 
