@@ -31,11 +31,10 @@ def main():
     parser = argparse.ArgumentParser(prog="scripts/bench scale", description=__doc__, allow_abbrev=False)
     parser.add_argument("--measure", nargs="*", choices=PARTS, help="measure these parts anew, or all of them (ten minutes)")
     parser.add_argument("--record", action="store_true", help="write the figures, and the book's tables and chart")
-    parser.add_argument("--programs", type=Path, help=argparse.SUPPRESS)
     options = parser.parse_args()
     figures = json.loads(FIGURES.read_text())
     for part in [] if options.measure is None else options.measure or PARTS:
-        figures[part] = {str(shards): found for shards, found in PARTS[part](options.programs).items()}
+        figures[part] = {str(shards): found for shards, found in PARTS[part]().items()}
         figures["sources"][part] = f"`scripts/bench scale --measure {part}` on {datetime.date.today()}, {machine()}"
     rows = {level: model.row(figures, level) for level in model.LEVELS}
     sections = {"costs": costs(figures, rows), "simulator": simulator(figures), "start": start(figures), "sources": sources(figures)}

@@ -1,4 +1,4 @@
-"""The measurements behind the table. Each takes the folder of the programs and returns its part of figures.json."""
+"""The measurements behind the table. Each returns its part of figures.json. smt-sim has to lie beside the program that SMT_NODE names."""
 
 import contextlib
 import json
@@ -8,22 +8,20 @@ import subprocess
 import sys
 import tempfile
 import time
-import urllib.request
 from pathlib import Path
+
+from system import launcher
 
 #: Shards, and an epoch in seconds with which two cores carry them.
 IDLE_NETWORKS = {3: 1, 9: 2, 27: 8}
 FOUNDED_LEVELS = (1, 6, 9)
 SIMULATED_LEVELS = 6
-PATIENCE_SECONDS = 120
-
-_opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
-def simulator(programs):
+def simulator():
     """Fails unless the traffic agrees with its formula, and the honest replicas agree on the root."""
     say(f"simulating up to {3**SIMULATED_LEVELS} shards")
-    lines = subprocess.check_output([programs / "smt-sim", "scale", str(SIMULATED_LEVELS)], text=True)
+    lines = subprocess.check_output([launcher.program().with_name("smt-sim"), "scale", str(SIMULATED_LEVELS)], text=True)
     rows = {row.pop("shards"): row for row in map(json.loads, lines.splitlines())}
     for shards, row in rows.items():
         for name, ratio_max in ("healthy", 1.5), ("troubled", 3):
@@ -32,20 +30,19 @@ def simulator(programs):
     return rows
 
 
-def idle(programs):
-    return {shards: _idle(programs, shards, epoch_s) for shards, epoch_s in IDLE_NETWORKS.items()}
+def idle():
+    return {shards: _idle(shards, epoch_s) for shards, epoch_s in IDLE_NETWORKS.items()}
 
 
-def start(programs):
-    return {3**level: _start(programs, level) for level in FOUNDED_LEVELS}
+def start():
+    return {3**level: _start(level) for level in FOUNDED_LEVELS}
 
 
-def _idle(programs, shards, epoch_s):
+def _idle(shards, epoch_s):
     """What a replica of a whole network without payments receives and computes in an epoch."""
     say(f"running {shards} shards with epochs of {epoch_s} s")
-    flags = ["--shards", shards, "--epoch-ms", 1000 * epoch_s, "--rpc-port", 0, "--json"]
-    with running(programs / "smt-node", "dev", *flags) as process:
-        urls = [endpoint["url"] for endpoint in ready(process)["rpc"]]
+    with launcher.Dev("--shards", shards, "--epoch-ms", 1000 * epoch_s, "--log", "error") as process:
+        urls = process.urls
         sample, epochs = urls[:: 1 + len(urls) // 20], max(4, 20 // epoch_s)
         # Both readings are taken late in an epoch, when its work is done.
         time.sleep(2.9 * epoch_s - time.time() % epoch_s)
@@ -59,40 +56,24 @@ def _idle(programs, shards, epoch_s):
     return {"epoch_s": epoch_s, "bytes": received // len(sample) // epochs, "cpu_ms": round(cpu_ms, 1)}
 
 
-def _start(programs, level):
+def _start(level):
     """Founds a network, starts one committee, and has its faucet pay."""
     say(f"founding {3**level} shards")
-    node, shard = programs / "smt-node", ".".join("0" * level)
+    # Only the first committee runs, and its three replicas have the first six ports.
+    shard, ports = ".".join("0" * level), launcher.reserve_ports(6)
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
         genesis, book, before = Path(folder, "genesis.bin"), Path(folder, "network.toml"), sum(os.times()[2:4])
-        subprocess.check_output([node, "genesis", "--seed", "1", "--shards", str(3**level), "--base-port", "19400", "--out", folder])
+        launcher.smt("genesis", "--seed", 1, "--shards", 3**level, "--base-port", ports[0], "--out", folder)
         found = {"founding_cpu_s": round(sum(os.times()[2:4]) - before, 1)}
         found |= {"genesis_bytes": genesis.stat().st_size, "book_bytes": book.stat().st_size}
-        run = [node, "run", "--genesis", genesis, "--address-book", book]
+        run = ["run", "--genesis", genesis, "--address-book", book, "--log", "error"]
         seats = (["--keys", f"{folder}/keys/{shard}-{index}.key", "--state", f"{folder}/{index}"] for index in range(3))
-        first, *_ = [stack.enter_context(running(*run, *seat)) for seat in seats]
-        url = ready(first)["rpc"]
+        first, *_ = [stack.enter_context(launcher.start(*run, *seat, stdout=subprocess.PIPE)) for seat in seats]
+        url = first.ready()["rpc"]
         found["start_cpu_s"] = usage(first)["cpu_s"]
-        deadline = time.monotonic() + PATIENCE_SECONDS
-        while (info := call(url, "smt_nodeInfo"))["readiness"] != "ready":
-            if time.monotonic() > deadline:
-                sys.exit(f"the committee is not ready: {info['readiness_reasons']}")
-            time.sleep(0.5)
-        call(url, "smt_faucet", address=info["object"], wait="final")
+        launcher.wait_until_ready(url)
+        call(url, "smt_faucet", address=call(url, "smt_nodeInfo")["object"], wait="final")
         return found | usage(first) | {"partners": len(call(url, "smt_getPeers")["peers"])}
-
-
-@contextlib.contextmanager
-def running(*command):
-    with subprocess.Popen([*map(str, command), "--log", "error"], stdout=subprocess.PIPE, text=True) as process:
-        try:
-            yield process
-        finally:
-            process.terminate()
-
-
-def ready(process):
-    return json.loads(process.stdout.readline().removeprefix("ready ") or sys.exit("the node has not started"))
 
 
 def usage(process):
@@ -106,15 +87,13 @@ def usage(process):
 
 
 def call(url, method, **params):
-    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-    request = urllib.request.Request(url, body, {"Content-Type": "application/json"})
-    reply = json.load(_opener.open(request, timeout=PATIENCE_SECONDS))
-    return reply["result"] if "result" in reply else sys.exit(f"{method}: {reply['error']['message']}")
+    reply = launcher.reply(url, method, params, seconds=launcher.LONG_SECONDS)
+    return reply["result"] if "result" in reply else sys.exit(f"{method}: {reply or 'no answer'}")
 
 
 def received_bytes(url):
-    metrics = _opener.open(f"{url}/metrics", timeout=PATIENCE_SECONDS).read().decode()
-    return int(float(re.search(r'^smt_network_bytes_total\{.*"received".*\} (\S+)', metrics, re.MULTILINE)[1]))
+    metrics = launcher.metrics(url, seconds=launcher.LONG_SECONDS)
+    return [int(value) for name, value in metrics.items() if re.match(r'smt_network_bytes_total\{.*"received"', name)][0]
 
 
 def say(text):

@@ -1,14 +1,13 @@
-#!/usr/bin/env python3
 """Runs the commands of README.md, docs/start and docs/apps against a real development network.
 
-  scripts/docs_test.py SMT_NODE [PAGE…]
+  scripts/test book [PAGE…]
 
 Each page gets its own bash and a temporary folder with a stand-in for the archive. In a block of `sh`, a line that begins with `$ ` is a
 command, and the lines below it are its whole output, where `…` stands for anything. A command must succeed, unless that output begins
 with `error:`. A block of `rust` whose first line is a comment with a path is written to that file. A block whose first line is
 the comment `from PATH` has to be an excerpt of that file in sdk/examples.
 
-Proofs take minutes, so docs/start/first-proof.md runs only if it is named. SMT_NODE then has to be the program of an unpacked archive.
+Proofs take minutes, so docs/start/first-proof.md runs only if it is named. SMT_NODE then has to name the program of an unpacked archive.
 
 README's program is compiled too, and its client runs against it with CLIENT_PYTHON, a Python that has the client's libraries.
 """
@@ -16,7 +15,6 @@ README's program is compiled too, and its client runs against it with CLIENT_PYT
 import contextlib
 import os
 import re
-import shlex
 import signal
 import subprocess
 import sys
@@ -24,7 +22,8 @@ import tempfile
 import time
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
+from .launcher import ROOT, Failed, Process, environment, exit_on_signals, program, until
+
 RELEASE = "smt-node-" + re.search(r'^version = "(.*)"', (ROOT / "Cargo.toml").read_text(), re.M)[1]
 SECONDS_MAX = 600  # For one command, which may have to wait for the first proof.
 NOT_RUN = {
@@ -35,10 +34,6 @@ NOT_RUN = {
 }
 
 
-class Failure(Exception):
-    """A page does not do what it says."""
-
-
 def blocks(page):
     """The language and text of each block of code."""
     return re.findall(r"^ *```(\w*)\n(.*?)^ *```$", page.read_text(), re.M | re.S)
@@ -47,7 +42,7 @@ def blocks(page):
 def compare(command, expected, found):
     parts = re.split(r"^…\n *|…", expected.strip(), flags=re.M)  # A line with … alone may stand for no line at all.
     if not re.fullmatch(".*".join(map(re.escape, parts)), found.strip(), re.S):
-        raise Failure(f"$ {command}\n{found.strip()}\n-- instead of --\n{expected.strip()}")
+        raise Failed(f"$ {command}\n{found.strip()}\n-- instead of --\n{expected.strip()}")
 
 
 def install(node, prefix):
@@ -66,13 +61,12 @@ class Terminal:
         self.folder, self.ports, self.count = folder, {}, 0
         install(node, folder / RELEASE)
         (folder / "rust-toolchain.toml").symlink_to(ROOT / "rust-toolchain.toml")
-        env = {name: value for name, value in os.environ.items() if not name.startswith("SMT_")}
-        env.update(SMT_RPC_PORT="0", SMT_LOG="error", XDG_DATA_HOME=str(folder), TMPDIR=str(folder), RUST_BACKTRACE="0")
+        env = environment(SMT_RPC_PORT=0, SMT_LOG="error", XDG_DATA_HOME=folder, TMPDIR=folder, RUST_BACKTRACE=0)
         # Shared with the test of the guide, so that the SDK's libraries, which the workspace's build has fetched, are compiled once.
         env.update(CARGO_TARGET_DIR=str(node.parent.parent / "guide"), CARGO_NET_OFFLINE="true")
-        self.bash = subprocess.Popen(
-            ["bash", "-o", "pipefail"], cwd=folder, env=env, stdin=subprocess.PIPE, text=True, start_new_session=True
-        )
+        self.bash = Process("bash", "-o", "pipefail", ending=signal.SIGTERM, cwd=folder, env=env, stdin=subprocess.PIPE, start_new_session=True)
+        # If this test is killed, only bash gets a signal.
+        print("trap 'kill -KILL 0' EXIT", file=self.bash.stdin, flush=True)
 
     def close(self):
         """Ends bash and all that it has started."""
@@ -95,14 +89,15 @@ class Terminal:
         output, code = self.write(f".{self.count}.out", ""), self.write(f".{self.count}.code", "")
         script = f"{{ {command}\n}} </dev/null >{output.name} 2>&1; echo $? >{code.name}"
         print(f"({script}) 2>/dev/null &" if is_server else script, file=self.bash.stdin, flush=True)
-        deadline = time.monotonic() + SECONDS_MAX
-        while time.monotonic() < deadline and self.bash.poll() is None:
-            if code.read_text():
-                return int(code.read_text()), output.read_text()
-            if is_server and "Ctrl-C" in output.read_text():
-                return None, output.read_text()
-            time.sleep(0.02)
-        raise Failure(f"$ {command}\n{output.read_text()}\n-- did not finish")
+
+        def is_over():
+            return code.read_text() or (is_server and "Ctrl-C" in output.read_text())
+
+        with contextlib.suppress(Failed):
+            until(command, lambda: is_over() or self.bash.poll() is not None, 0.02, SECONDS_MAX)
+        if not is_over():
+            raise Failed(f"$ {command}\n{output.read_text()}\n-- did not finish")
+        return int(code.read_text()) if code.read_text() else None, output.read_text()
 
     def run(self, command, expected=""):
         if reason := next((reason for start, reason in NOT_RUN.items() if command.startswith(start)), None):
@@ -115,7 +110,7 @@ class Terminal:
         code, found = self.execute(f"(echo $BASHPID >.page; exec {real})" if is_page else real, is_server)
         is_right = code is None if is_server else (code != 0) == expected.startswith("error:")
         if not is_right:
-            raise Failure(f"$ {command}\n{found.strip()}\n-- ended with exit code {code}")
+            raise Failed(f"$ {command}\n{found.strip()}\n-- ended with exit code {code}")
         if is_network:
             found = re.sub(r"^prover: .*\n", "", found, flags=re.M)
             ports = re.findall(r"replica \d+ +http://127\.0\.0\.1:(\d+)", found)
@@ -131,7 +126,7 @@ class Terminal:
 def check_excerpt(path, excerpt):
     source, wanted = (" ".join(text.split()) for text in ((ROOT / "sdk/examples" / path).read_text(), excerpt))
     if not re.search(".*".join(map(re.escape, wanted.split("…"))), source):
-        raise Failure(f"{path} does not contain:\n{excerpt}")
+        raise Failed(f"{path} does not contain:\n{excerpt}")
 
 
 def run_page(terminal, page):
@@ -153,7 +148,7 @@ def run_page(terminal, page):
             name, _, source = text[3:].partition("\n")
             terminal.write(name, source)
         elif page.name != "README.md" or language not in ("rust", "python"):
-            raise Failure(f"nothing runs this block:\n{text}")
+            raise Failed(f"nothing runs this block:\n{text}")
     if page.name == "README.md":
         run_showcase(terminal, dict(blocks(page)))
 
@@ -162,7 +157,7 @@ def run_showcase(terminal, code):
     """README's program, which has to be the one that `object new` writes, and its client."""
     terminal.run("smt-node object new counter", "…")
     if not (terminal.folder / "counter/src/lib.rs").read_text().startswith(code["rust"]):
-        raise Failure("README's program is not that of `smt-node object new`")
+        raise Failed("README's program is not that of `smt-node object new`")
     terminal.write("counter/src/lib.rs", code["rust"])
     terminal.run("smt-node object build counter", "…")
     terminal.run("export ADDRESS=$(smt-node object publish counter --json | grep -o 'smtdev1[a-z0-9]*')", "Signing …")
@@ -172,22 +167,20 @@ def run_showcase(terminal, code):
 
 
 def main():
-    if len(sys.argv) < 2 or sys.argv[1] in ("-h", "--help"):
+    if {"-h", "--help"} & {*sys.argv}:
         print(__doc__)
-        return 2 if len(sys.argv) < 2 else 0
-    for number in (signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda *_: sys.exit(1))  # So that the terminal is closed.
-    node = Path(sys.argv[1]).absolute()
+        return 0
+    exit_on_signals()
     book = [ROOT / "README.md", *sorted(ROOT.glob("docs/start/*.md")), *sorted(ROOT.glob("docs/apps/*.md"))]
-    pages = [Path(name) for name in sys.argv[2:]] or [page for page in book if page.name != "first-proof.md"]
+    pages = [Path(name) for name in sys.argv[1:]] or [page for page in book if page.name != "first-proof.md"]
     failed = 0
     for page in pages:
         started, verdict = time.monotonic(), "ok"
         with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
-            terminal = Terminal(node, Path(folder))
+            terminal = Terminal(program(), Path(folder))
             try:
                 run_page(terminal, page)
-            except Failure as failure:
+            except Failed as failure:
                 print(failure)
                 failed, verdict = failed + 1, "FAILED"
             finally:

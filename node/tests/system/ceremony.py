@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Rehearses the ceremony for a proof's key that docs/operate/proof-keys.md describes: snarkjs holds it, smt-node verifies it.
 
     scripts/ceremony             with the tests' small circuit; some 20 seconds
@@ -15,26 +14,22 @@ Checks that
 2. snarkjs proves under the key, and under a development key that smt-node exports;
 3. with --pool: a network of value creates a pool with the key, and money goes in, to another wallet, and out.
 
-Needs npm, which fetches snarkjs, and target/release/smt-node.
+Needs npm, which fetches snarkjs.
 """
 
 import argparse
 import contextlib
 import json
-import os
 import re
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
-import time
-import urllib.request
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
-TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")).resolve()
-NODE = TARGET / "release" / "smt-node"
+from . import launcher
+from .launcher import HOST, ROOT, TARGET
+
 VECTORS = ROOT / "circuits" / "vectors"
 SNARKJS = "snarkjs@0.7.5"
 FIELD = 21888242871839275222246405745257275088548364400416034343698204186575808495617
@@ -46,20 +41,12 @@ def say(text):
 
 def snarkjs(*args, fails=False):
     """Runs snarkjs, which has to succeed (or, with `fails`, not to); what it said."""
-    command = [TARGET / "ceremony/node_modules/.bin/snarkjs", *map(str, args)]
-    ended = subprocess.run(command, capture_output=True, text=True)
-    if (ended.returncode != 0) != fails:
-        sys.exit(f"snarkjs {' '.join(map(str, args))}: exit {ended.returncode}\n{ended.stdout}{ended.stderr}")
-    return ended.stdout
+    return launcher.run(TARGET / "ceremony/node_modules/.bin/snarkjs", *args, fails=fails)
 
 
 def smt(*args, fails=False):
     """The same for smt-node zk; its JSON answer."""
-    command = [NODE, "zk", "--json", *map(str, args)]
-    ended = subprocess.run(command, stdout=subprocess.PIPE, text=True)
-    if (ended.returncode != 0) != fails:
-        sys.exit(f"smt-node zk {' '.join(map(str, args))}: exit {ended.returncode}\n{ended.stdout}")
-    return json.loads(ended.stdout)
+    return json.loads(launcher.smt("zk", "--json", *args, fails=fails))
 
 
 def first_phase(folder):
@@ -73,7 +60,7 @@ def first_phase(folder):
 def quick_first_phase(folder, power):
     """A first phase from known secrets, because snarkjs is too slow to prepare a large one."""
     say(f"making a first phase for 2^{power} rows")
-    subprocess.run(["node", ROOT / "node/tests/system/first_phase.mjs", TARGET / "ceremony", str(power), folder / "phase1.ptau"], check=True)
+    subprocess.run(["node", Path(__file__).with_name("first_phase.mjs"), TARGET / "ceremony", str(power), folder / "phase1.ptau"], check=True)
     return folder / "phase1.ptau"
 
 
@@ -116,11 +103,7 @@ def proves(folder, key):
 
 def run(folder, line):
     """Runs smt-node in this folder; what it printed. The folder has the wallet and its passphrase."""
-    env = {**os.environ, "SMT_WALLET_DIR": "wallet", "SMT_PASSPHRASE_FILE": "pass"}
-    ended = subprocess.run([NODE, *line.split()], cwd=folder, env=env, capture_output=True, text=True)
-    if ended.returncode != 0:
-        sys.exit(f"smt-node {line}: exit {ended.returncode}\n{ended.stdout}{ended.stderr}")
-    return ended.stdout
+    return launcher.smt(*line.split(), cwd=folder, env=launcher.environment(SMT_WALLET_DIR="wallet", SMT_PASSPHRASE_FILE="pass"))
 
 
 def new_wallet(folder):
@@ -131,25 +114,13 @@ def new_wallet(folder):
     return json.loads(run(folder, "wallet --json new --name own --kind value --phrase-out phrase"))["address"]
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
-
-
-def wait_ready(url):
-    for _ in range(240):
-        with contextlib.suppress(OSError), urllib.request.urlopen(f"{url}/readyz", timeout=5):
-            return
-        time.sleep(0.25)
-    sys.exit(f"{url} does not become ready")
-
-
 @contextlib.contextmanager
 def network_of_value(folder, owner):
     """Runs three replicas, with all money in one account. Yields an endpoint and the genesis hash."""
     operators = ["ada", "bob", "eve"]
+    addresses = (f"{HOST}:{port}" for port in launcher.reserve_ports(2 * len(operators)))
     for name in operators:
-        run(folder, f"genesis operator {name} --address 127.0.0.1:{free_port()} --seats 1")
+        run(folder, f"genesis operator {name} --address {next(addresses)} --seats 1")
     (folder / "net.toml").write_text(f"""
         name = "net"
         kind = "value"
@@ -162,11 +133,10 @@ def network_of_value(folder, owner):
     genesis = re.search("genesis +([0-9a-f]{64})", run(folder, "genesis build net.toml --out net"))[1]
     with contextlib.ExitStack() as replicas:
         for keys in (folder / "keys").glob("*.key"):
-            rpc = f"127.0.0.1:{free_port()}"
+            rpc = next(addresses)
             line = f"run --genesis net/genesis.bin --address-book net/network.toml --keys keys/{keys.name} --state {keys.stem} --rpc {rpc} --log warn"
-            replica = replicas.enter_context(subprocess.Popen([NODE, *line.split()], cwd=folder, stdout=subprocess.DEVNULL))
-            replicas.callback(replica.kill)
-        wait_ready(f"http://{rpc}")
+            replicas.enter_context(launcher.start(*line.split(), cwd=folder, stdout=subprocess.DEVNULL))
+        launcher.wait_until_ready(f"http://{rpc}")
         yield f"http://{rpc}", genesis
 
 
@@ -208,11 +178,12 @@ def write(folder):
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(prog="scripts/test ceremony", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--large", action="store_true")
     parser.add_argument("--pool", action="store_true")
     parser.add_argument("--write", action="store_true")
     options = parser.parse_args()
+    launcher.exit_on_signals()
     if not shutil.which("npm"):
         sys.exit("no npm to fetch snarkjs with")
     if not (TARGET / "ceremony/node_modules/.bin/snarkjs").exists():
@@ -222,8 +193,6 @@ def main():
     try:
         if options.write:
             return write(folder)
-        if not NODE.exists():
-            sys.exit(f"no {NODE}; scripts/run builds it")
         circuit, phase1 = VECTORS / "triangle-4.r1cs", first_phase(folder)
         key = hold(folder, circuit, phase1)
         proves(folder, key)
@@ -254,4 +223,5 @@ def main():
         shutil.rmtree(folder, ignore_errors=True)
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -1,10 +1,8 @@
-#!/usr/bin/env python3
-"""Podman with a store of its own, and images that need no registry. scripts/deployments and scripts/release-check import this.
+"""Podman with a store of its own, and images that need no registry, for deployments.py and release_check.py.
 
-  node/tests/system/containers.py WORK PREFIX VERSION COMMIT FILE    saves the image of an unpacked archive, for scripts/release
+  python3 -m system.containers WORK PREFIX VERSION COMMIT FILE    saves the image of an unpacked archive, for scripts/release
 """
 
-import http.client
 import os
 import re
 import subprocess
@@ -12,7 +10,9 @@ import sys
 import time
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
+from . import launcher
+from .launcher import ROOT, Failed, attempt, run
+
 DEPLOY = ROOT / "node/deploy"
 # Debian 12, the oldest system that a release runs on.
 DEBIAN = "bookworm"
@@ -24,23 +24,8 @@ PATIENCE = 300
 SUBNETS = "10.78.0.0/16"
 
 
-class Failed(Exception):
-    pass
-
-
 def say(text):
     print(f"{time.strftime('%H:%M:%S')} {text}", file=sys.stderr, flush=True)
-
-
-def attempt(*command, **options):
-    return subprocess.run([str(word) for word in command], capture_output=True, text=True, **options)
-
-
-def run(*command, **options):
-    done = attempt(*command, **options)
-    if done.returncode:
-        raise Failed(f"{' '.join(map(str, command))}\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
-    return done.stdout.strip()
 
 
 def check(holds, complaint):
@@ -48,17 +33,9 @@ def check(holds, complaint):
         raise Failed(complaint)
 
 
-def until(what, condition, seconds=PATIENCE):
+def until(what, condition):
     """Returns the first true value of `condition`, which may fail meanwhile."""
-    end, why = time.monotonic() + seconds, ""
-    while time.monotonic() < end:
-        try:
-            if value := condition():
-                return value
-        except (Failed, OSError, http.client.HTTPException) as error:
-            why = f": {error}"
-        time.sleep(1)
-    raise Failed(f"waited {seconds} s until {what}{why}")
+    return launcher.until(what, condition, 1, PATIENCE, despite=(Failed, OSError))
 
 
 def only(folder, pattern):

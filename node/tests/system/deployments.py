@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Runs the files of node/deploy, and shows that each deployment carries payments across a kill and a restart.
 
   scripts/deployments PROGRAM [image] [compose] [systemd] [helm] [--circuits DIR] [--work DIR]
@@ -33,7 +32,6 @@ names, and reports their probes.
 import argparse
 import base64
 import contextlib
-import http.client
 import json
 import os
 import platform
@@ -41,37 +39,23 @@ import re
 import secrets
 import shutil
 import signal
-import socket
 import ssl
-import subprocess
 import sys
 import threading
 import time
 import tomllib
 from pathlib import Path
 
-from containers import (DEPLOY, PATIENCE, ROOT, Failed, attempt, build_image, build_stand_in, check, clear_podman, load_image, only, run, say,
-                        set_up_podman, until)
+from .containers import DEPLOY, PATIENCE, build_image, build_stand_in, check, clear_podman, load_image, only, say, set_up_podman, until
+from .launcher import HOST, ROOT, Failed, Process, attempt, environment, exit_on_signals, reply, request, reserve_ports, run, smt
 
 IMAGE = "localhost/smt-node:trial"
 
 
-def request(connection, path, body=None, headers=None):
-    with contextlib.closing(connection):
-        connection.request("POST" if body else "GET", path, body, headers or {})
-        response = connection.getresponse()
-        return response.status, response.read().decode() if response.status != 101 else ""
-
-
 def probe(address, path="/readyz"):
-    status, body = request(http.client.HTTPConnection(address, timeout=5), path)
+    status, body = request(f"http://{address}", path, seconds=5)
     check(status == 200, f"{address}{path}: {status} {body}")
     return True
-
-
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
 
 
 def inspect(container, field):
@@ -89,7 +73,7 @@ def ip_of(container):
 
 def new_key(file):
     """Creates an unencrypted key, and returns its address."""
-    return re.search(r"smttest1\w+", run("smt-node", "faucet", "new", "--out", file))[0]
+    return re.search(r"smttest1\w+", smt("faucet", "new", "--out", file))[0]
 
 
 class Payer(threading.Thread):
@@ -122,16 +106,16 @@ class Deployment:
     def __init__(self, work, folder, options):
         self.work, self.folder, self.options = work, folder, options
         self.exits = contextlib.ExitStack()
-        self.environment = dict(os.environ)
+        self.environment = environment(SMT_WALLET_DIR=folder / "wallet")
         self.payer, self.payee = new_key(folder / "payer.key"), new_key(folder / "payee.key")
 
     def found(self, shards, addresses, *lines):
         """Founds a network in which the operator ada has all seats, and the payer has money."""
         flags = [word for address in addresses for word in ("--address", address)]
-        run("smt-node", "genesis", "operator", "ada", *flags, "--out", self.folder)
+        smt("genesis", "operator", "ada", *flags, "--out", self.folder)
         head = ['name = "trial"', 'kind = "test"', f"shards = {shards}", "replicas = 3", 'operators = ["ada.operator"]']
         (self.folder / "trial.toml").write_text("\n".join([*head, *lines, "[accounts]", f"{self.payer} = 1_000_000_000_000", ""]))
-        run("smt-node", "genesis", "build", self.folder / "trial.toml", "--out", self.folder / "net")
+        smt("genesis", "build", self.folder / "trial.toml", "--out", self.folder / "net")
         self.read_book((self.folder / "net/network.toml").read_text())
 
     def read_book(self, text):
@@ -143,17 +127,14 @@ class Deployment:
         self.replicas = [name for shard in self.shards for name in shard]
 
     def daemon(self, *command):
-        with open(self.folder / f"{Path(command[0]).name}.log", "w") as log:
-            process = subprocess.Popen([str(word) for word in command], stdout=log, stderr=log)
-        self.exits.callback(process.wait)
-        self.exits.callback(process.kill)
+        self.exits.enter_context(Process(*command, log=self.folder / f"{command[0]}.log"))
 
     def url(self):
         """By default the endpoint of a replica that is neither killed nor stopped alone."""
         return f"http://{self.address(self.shards[0][2])}"
 
     def wallet(self, *words):
-        return run("smt-node", "wallet", "--rpc", self.endpoint, *words, env=self.environment)
+        return smt("wallet", "--rpc", self.endpoint, *words, env=self.environment)
 
     def pay(self, amount, *flags):
         key = self.folder / "payer.key"
@@ -286,9 +267,9 @@ class Compose(Containers):
         engine.unlink(missing_ok=True)
         self.daemon("podman", "system", "service", "--time", 0, f"unix://{engine}")
         until("Podman serves Docker's interface", engine.exists)
-        self.ports = {name: str(free_port()) for name in ("PORT", "HTTP_PORT", "HTTPS_PORT")}
+        self.ports = dict(zip(("PORT", "HTTP_PORT", "HTTPS_PORT"), reserve_ports(3)))
         images = {"IMAGE": IMAGE, "PROXY_IMAGE": "localhost/caddy"}
-        self.variables = {**os.environ, **self.ports, **images, "DOMAIN": "localhost", "DOCKER_HOST": f"unix://{engine}"}
+        self.variables = environment(**self.ports, **images, DOMAIN="localhost", DOCKER_HOST=f"unix://{engine}")
         self.compose("up", "--detach")
         self.read_book(until("the network is founded", lambda: self.read("faucet-1", "/net/founded", "/net/network.toml")))
         authority = until("Caddy has a certificate", lambda: self.read("proxy-1", "/data/caddy/pki/authorities/local/root.crt"))
@@ -298,12 +279,13 @@ class Compose(Containers):
     def read(self, name, *files):
         return run("podman", "exec", self.container(name), "cat", *files)
 
-    def through_proxy(self, *arguments):
-        context = ssl.create_default_context(cafile=self.folder / "authority.crt")
-        return request(http.client.HTTPSConnection(f"localhost:{self.ports['HTTPS_PORT']}", timeout=10, context=context), *arguments)
+    def through_proxy(self, send, *arguments):
+        """`send` is `request` or `reply`."""
+        tls = ssl.create_default_context(cafile=self.folder / "authority.crt")
+        return send(f"https://localhost:{self.ports['HTTPS_PORT']}", *arguments, seconds=10, tls=tls)
 
     def url(self):
-        until("the faucet is ready behind the proxy", lambda: self.through_proxy("/readyz")[0] == 200)
+        until("the faucet is ready behind the proxy", lambda: self.through_proxy(request, "/readyz")[0] == 200)
         return f"https://localhost:{self.ports['HTTPS_PORT']}"
 
     def inspect_more(self):
@@ -311,14 +293,13 @@ class Compose(Containers):
             keys = run("podman", "exec", self.container(name), "find", "/net", "/state", "-name", "*.key", "!", "-name", "identity.key")
             check(keys == f"/state/operator/keys/{name}.key", f"{name} can read {keys}")
         say("each replica has only its own key")
-        direct = lambda *arguments: request(http.client.HTTPConnection(f"127.0.0.1:{self.ports['PORT']}", timeout=10), *arguments)
+        direct = f"http://{HOST}:{self.ports['PORT']}"
         token = tomllib.loads(self.read("faucet-1", "/state/node/admin.toml"))["token"]
-        call = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "admin_setLogLevel", "params": {"filter": "warn"}})
-        admin = ("/", call, {"Authorization": f"Bearer {token}", "Content-Type": "application/json"})
-        check('"result"' in direct(*admin)[1] and '"error"' in self.through_proxy(*admin)[1], "the proxy passes the admin token on")
-        check((direct("/metrics")[0], self.through_proxy("/metrics")[0]) == (200, 404), "the proxy serves the metrics")
+        admin = ("admin_setLogLevel", {"filter": "warn"}, {"Authorization": f"Bearer {token}"})
+        check("result" in reply(direct, *admin) and "error" in self.through_proxy(reply, *admin), "the proxy passes the admin token on")
+        check((request(direct, "/metrics")[0], self.through_proxy(request, "/metrics")[0]) == (200, 404), "the proxy serves the metrics")
         upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
-        check(self.through_proxy("/", None, upgrade)[0] == 101, "the proxy opens no WebSocket")
+        check(self.through_proxy(request, "/", None, upgrade)[0] == 101, "the proxy opens no WebSocket")
         say("the proxy passes WebSockets on, but neither the admin token nor the metrics")
         self.draw_from_faucet(self.payer)
 
@@ -403,7 +384,7 @@ class Helm(Containers):
 
     def start_cluster(self):
         folder, token = self.folder, secrets.token_hex()
-        store, peers, api = (f"127.0.0.1:{free_port()}" for _ in range(3))
+        store, peers, api = (f"{HOST}:{port}" for port in reserve_ports(3))
         run("openssl", "genrsa", "-out", folder / "accounts.pem", 2048)
         (folder / "tokens.csv").write_text(f"{token},admin,admin,system:masters\n")
         os.environ["KUBECONFIG"] = str(folder / "kubeconfig")
@@ -434,7 +415,7 @@ class Helm(Containers):
         for ending in ("r1cs", "wasm"):
             shutil.copy(self.options.circuits / f"step-3-3-2.{ending}", circuits)
         say("making the key for proofs")
-        run("smt-node", "zk", "setup", "--replicas", 3, "--circuits", circuits, "--out", self.folder / "proof.vk")
+        smt("zk", "setup", "--replicas", 3, "--circuits", circuits, "--out", self.folder / "proof.vk")
         build_image(self.work / "program", "localhost/smt-prover:trial", "--target", "prover", "--build-context", f"circuits={circuits}")
         shutil.rmtree(circuits)
         return ['verifying_key = "proof.vk"'], ["--set", "provers.triangles={root},provers.image=localhost/smt-prover:trial"]
@@ -569,7 +550,7 @@ def show(name, work, options):
     folder, started = work / name, time.monotonic()
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(mode=0o700)
-    os.environ.update(SMT_WALLET_DIR=str(folder / "wallet"), KUBECACHEDIR=str(folder / "cache"))
+    os.environ["KUBECACHEDIR"] = str(folder / "cache")
     deployment = DEPLOYMENTS[name][0](work, folder, options)
     with deployment.exits:
         try:
@@ -584,11 +565,11 @@ def show(name, work, options):
 
 
 def prepare(work, program):
-    """Puts the program on the path, and makes IMAGE."""
+    """Names the program in SMT_NODE, and makes IMAGE."""
     prefix = work / "program"
     shutil.rmtree(prefix, ignore_errors=True)
     (prefix / "bin").mkdir(parents=True)
-    os.environ["PATH"] = f"{prefix}/bin:{os.environ['PATH']}"
+    os.environ["SMT_NODE"] = str(prefix / "bin/smt-node")
     if program.is_dir():
         run("tar", "-xzf", only(program, "*-linux.tar.gz"), "-C", prefix, "--strip-components", 1)
         set_up_podman(work)
@@ -614,10 +595,8 @@ def main():
     missing = [tool for tool in tools if not shutil.which(tool)]
     check(not missing, f"this machine lacks {', '.join(missing)}; see --help")
 
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    exit_on_signals()
     os.umask(0o022)
-    for variable in [name for name in os.environ if name.startswith("SMT_")]:
-        del os.environ[variable]
     prepare(work, options.program)
     results = {name: show(name, work, options) for name in names}
     run("podman", "image", "prune", "--force")

@@ -1,7 +1,7 @@
 // Writes a large first phase for `scripts/ceremony`, in place of the public one that a real ceremony downloads. Its secrets are
 // public. Knowing them, we transform numbers where `snarkjs powersoftau prepare phase2` has to transform points, which is far slower.
 //
-//   node node/tests/system/first_phase.mjs FOLDER_WITH_SNARKJS POWER FILE
+//   node first_phase.mjs FOLDER_WITH_SNARKJS POWER FILE
 //
 // zk/src/ceremony/phase1.rs describes the file's sections.
 import { writeFileSync } from "node:fs";

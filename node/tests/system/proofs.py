@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """A network that proves itself, from the outside: real circuits, real proofs, and a prover that gets killed.
 
     scripts/proofs [--circuits DIR] [--count N] [--no-snarkjs]
@@ -15,7 +14,7 @@ Starts `smt-node dev` with an empty state and checks that
 5. another genesis hash and a flipped bit are refused;
 6. snarkjs, a program of other people, accepts the proof (fetched from npm; --no-snarkjs leaves it out).
 
-Needs `scripts/run` to have built program and circuits. Some minutes: a proof takes half a minute of one core.
+Without --circuits, it first compiles those that it needs. Some minutes: a proof takes half a minute of one core.
 
 With 81 shards, all 243 replicas run in one process, with epochs of a minute. Each triangle of 27 shards has a prover in a process of its
 own, and the script checks that
@@ -39,12 +38,9 @@ import tempfile
 import time
 from pathlib import Path
 
-sys.dont_write_bytecode = True
-from client import call  # noqa: E402
+from . import launcher
+from .launcher import ROOT, TARGET, kill
 
-ROOT = Path(__file__).resolve().parents[3]
-TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
-NODE = TARGET / "release" / "smt-node"
 CIRCUITS = TARGET / "circuits" / "artefacts"
 PATIENCE = 900
 # By the number of shards: the length of an epoch in ms that leaves two cores time to prove.
@@ -58,28 +54,17 @@ def say(text):
 
 def smt(*args, fails=False):
     """Runs smt-node, which has to succeed (or, with `fails`, not to); its JSON answer."""
-    ended = subprocess.run([NODE, *map(str, args)], capture_output=True, text=True)
-    if (ended.returncode != 0) != fails:
-        sys.exit(f"smt-node {' '.join(map(str, args))}: exit {ended.returncode}\n{ended.stdout}{ended.stderr}")
-    return json.loads(ended.stdout) if ended.stdout.startswith("{") else ended.stdout
+    printed = launcher.smt(*args, fails=fails)
+    return json.loads(printed) if printed.startswith("{") else printed
 
 
-def until(what, attempt, patience=PATIENCE):
-    """Repeats `attempt` until it returns something."""
-    deadline = time.monotonic() + patience
-    while not (found := attempt()):
-        if time.monotonic() > deadline:
-            sys.exit(f"not within {patience} s: {what}")
-        time.sleep(1)
-    return found
+def until(what, look, patience=PATIENCE):
+    return launcher.until(what, look, 1, patience)
 
 
 def ask(url, method, **params):
     """A node's result; empty after an error."""
-    try:
-        return call(url.removeprefix("http://"), method, timeout=60, **params).get("result", {})
-    except OSError:
-        return {}
+    return launcher.call(url, method, params, seconds=60) or {}
 
 
 def proven_epochs(url):
@@ -87,24 +72,19 @@ def proven_epochs(url):
     return int(ask(url, "smt_getGlobalProof").get("epochs", -1))
 
 
-class Network:
+class Network(launcher.Dev):
     """`smt-node dev` on a state that stays. With `circuits` it starts a prover itself."""
 
     def __init__(self, state, circuits, *more):
         proving = ["--circuits", circuits] if circuits else ["--prove=false"]
-        command = [NODE, "dev", "--state", state, *proving, "--seed", "1", "--rpc-port", "0", "--json", *more]
-        self.process = subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
-        line = self.process.stdout.readline()
-        if not line:
-            sys.exit("the network does not start")
-        self.about = json.loads(line)
+        super().__init__("--state", state, *proving, "--seed", 1, *more)
         if circuits and not self.about["circuit"]:
-            sys.exit(f"the network is not proven: {circuits} lacks its circuit; scripts/run makes it")
-        self.rpc = self.about["rpc"][0]["url"]
+            sys.exit(f"the network is not proven: {circuits} lacks its circuit; scripts/generate circuits --instance step-3-3-2 compiles it")
+        self.rpc = self.urls[0]
 
     def prover(self):
         """The process id of its prover, once there is one."""
-        children = ["ps", "-o", "pid=,args=", "--ppid", str(self.process.pid)]
+        children = ["ps", "-o", "pid=,args=", "--ppid", str(self.pid)]
         find = lambda: re.search(r"(\d+) .* prove ", subprocess.run(children, capture_output=True, text=True).stdout)
         return int(until("a prover runs", find, 60)[1])
 
@@ -147,30 +127,20 @@ class Network:
             until(f"{endpoint['url']} accepts the proof", lambda: proven_epochs(endpoint["url"]) >= wanted, 300)
         say(f"all {len(self.about['rpc'])} nodes have accepted the proof")
 
-    def kill(self):
-        self.process.send_signal(signal.SIGKILL)
-        self.process.wait()
 
-
-class Prover:
+class Prover(launcher.Process):
     """`smt-node prove` for one triangle."""
 
     def __init__(self, triangle, url, options, folder):
-        self.triangle, self.log = triangle, folder / f"prover-{triangle}.json"
         # The run is slow, and no unchanged triangle should be proven again merely for its age.
-        command = [NODE, "prove", "--json", "--triangle", triangle, "--rpc", url, "--circuits", options.circuits, "--threads", "0", "--rest", "86400"]
-        with self.log.open("w") as log:
-            self.process = subprocess.Popen(command, stdout=log)
+        flags = ["--triangle", triangle, "--rpc", url, "--circuits", options.circuits, "--threads", 0, "--rest", 86400]
+        super().__init__(launcher.program(), "prove", "--json", *flags, log=folder / f"prover-{triangle}.json", stderr=None)
 
     def lines(self):
         return [json.loads(line) for line in self.log.read_text().split("\n")[:-1]]
 
     def proofs(self):
         return [line["triangle"] for line in self.lines() if "triangle" in line]
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait()
 
 
 def key_file(folder, account):
@@ -202,7 +172,7 @@ def larger(options, folder):
             network.next_proof(folder / "bundle")
         network.wait_for_all()
     finally:
-        network.kill()
+        kill(network)
 
 
 def change_triangle(network, triangle, folder):
@@ -218,8 +188,6 @@ def change_triangle(network, triangle, folder):
 
 def tree(options, folder):
     """81 shards, proven by three provers of which one dies."""
-    if options.circuits == CIRCUITS:
-        subprocess.run([ROOT / "circuits/generate", "--instance", "join"], check=True)
     network, provers = Network(folder / "state", None, *shape(options)), []
     try:
         network.wait_for_whole_cut()
@@ -228,7 +196,7 @@ def tree(options, folder):
         at_first = [prover.proofs() for prover in provers]
         say(f"the first global proof; the provers have made {at_first}")
 
-        provers[1].kill()
+        kill(provers[1])
         table, payment = change_triangle(network, "1", folder)
         say("the prover of triangle 1 is killed, and that triangle has changed")
         first = proven_epochs(network.rpc)
@@ -246,8 +214,7 @@ def tree(options, folder):
         assert whole["bytes"] <= 400 and paid["payment"]["amount"] == "25" and b"red".hex() in entry["object"]["value"], (paid, entry)
         assert at_first == [["0"], ["1", "root"], ["2"]] and sorted(sum(made, [])) == ["1", "root"]
     finally:
-        for process in [*provers, network]:
-            process.kill()
+        kill(*provers, network)
 
 
 def small(options, folder):
@@ -281,7 +248,7 @@ def small(options, folder):
         os.kill(killed, signal.SIGKILL)
         sizes.add(network.next_proof(bundle)["bytes"])
         assert network.prover() != killed
-        network.kill()
+        kill(network)
         say("the whole network was killed and starts again")
         network = Network(folder / "state", options.circuits, "--public-limits")
         sizes.update(network.next_proof(bundle)["bytes"] for _ in range(options.count or 3))
@@ -295,19 +262,24 @@ def small(options, folder):
         if not options.no_snarkjs:
             snarkjs(bundle, folder)
     finally:
-        network.kill()
+        kill(network)
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(prog="scripts/test proofs", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--circuits", type=Path, default=CIRCUITS)
     parser.add_argument("--count", type=int)
     parser.add_argument("--shards", type=int, choices=sorted(EPOCH_MS))
     parser.add_argument("--no-snarkjs", action="store_true")
     options = parser.parse_args()
+    launcher.exit_on_signals()
+    if options.circuits == CIRCUITS:
+        for name in ["step-3-3-2", "join"] if options.shards == 81 else ["step-3-3-2"]:
+            subprocess.run([ROOT / "circuits/generate", "--instance", name], check=True)
     with tempfile.TemporaryDirectory(prefix="smt-proofs-", ignore_cleanup_errors=True) as folder:
         {None: small, 81: tree}.get(options.shards, larger)(options, Path(folder))
     say("all checks passed")
 
 
-main()
+if __name__ == "__main__":
+    main()

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Tries the files of scripts/release as their users would, in containers of a bare Debian 12 that have no network.
 
   scripts/release-check FILES [CHECK…] [--commit REVISION] [--work DIR]
@@ -9,7 +8,7 @@
   old-cpu   payment, call and a restart on an emulated processor without AVX and SSE 4, which also verifies the proof of 'archive'
   deb       installs the package, pays and calls, and purges it, which has to leave keys and stores alone
   image     loads the image, pays and calls
-  services  scripts/deployments with the image and with the package's unit: payments across kills and restarts
+  services  the test 'deployments' with the image and with the package's unit: payments across kills and restarts
 
   --work DIR  for images and logs (default: the folder 'containers' beside FILES)
 
@@ -18,13 +17,13 @@ Without a name, all run. It needs root and a Debian mirror. 'scripts/packages --
 
 import argparse
 import re
-import signal
 import subprocess
 import sys
 import time
 from pathlib import Path
 
-from containers import BASE, PATIENCE, ROOT, Failed, build_stand_in, check, clear_podman, load_image, only, run, say, set_up_podman, until
+from .containers import BASE, PATIENCE, build_stand_in, check, clear_podman, load_image, only, say, set_up_podman, until
+from .launcher import ROOT, Failed, exit_on_signals, run
 
 FIRST_STEPS_SECONDS_MAX = 60
 PROOF_SECONDS_MAX = 600
@@ -164,8 +163,8 @@ def image(options):
 
 
 def services(options):
-    done = subprocess.run([ROOT / "node/tests/system/deployments.py", options.files, "image", "systemd", "--work", options.work])
-    check(done.returncode == 0, "scripts/deployments has failed")
+    done = subprocess.run([sys.executable, "-m", "system.deployments", options.files, "image", "systemd", "--work", options.work])
+    check(done.returncode == 0, "a deployment has failed")
 
 
 CHECKS = {"contents": contents, "archive": archive, "old-cpu": old_cpu, "deb": deb, "image": image, "services": services}
@@ -196,7 +195,7 @@ def main():
     check(CHECKS.keys() >= {*options.names}, f"the checks are {', '.join(CHECKS)}")
     check((options.files / "SHA256SUMS").is_file(), f"{options.files} has no SHA256SUMS; scripts/release makes the files")
 
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+    exit_on_signals()
     set_up_podman(options.work)
     results = {name: show(name, options) for name in options.names}
     for name, result in results.items():

@@ -1,6 +1,6 @@
 """Kills the shop at each line, starts it again, and checks its books and its money.
 
-    python3 test_shop.py SMT_NODE [EVERY]
+    scripts/test shop [EVERY]
 
 A first run records the lines that the shop executes: each pass through a line of shop.py, and the first through each line of the library's
 wallet and journal. Then one new shop for each of them gets SIGKILL just before that line. With EVERY, only one in so many does.
@@ -10,12 +10,10 @@ Every shop takes one order and is paid for it twice. In the end the order must h
 
 import collections
 import contextlib
-import json
 import multiprocessing
 import os
 import signal
 import sqlite3
-import subprocess
 import sys
 import tempfile
 import threading
@@ -25,6 +23,7 @@ from pathlib import Path
 
 import shop
 from smt_client import Connection, Key, Wallet
+from system.launcher import Dev
 
 SECONDS_MAX = 60
 TRACED = ("shop", "wallet", "sender", "journal", "locks", "history")
@@ -108,27 +107,21 @@ class Trial:
         return self
 
 
-def main(node, every="1"):
+def main(every="1"):
     PROCESSES.set_forkserver_preload(["shop"])
-    command = [node, "dev", "--shards", "1", "--epoch-ms", "300", "--rpc-port", "0", "--json"]
-    with tempfile.TemporaryDirectory() as scratch, subprocess.Popen(command, stdout=subprocess.PIPE) as network:
-        try:
-            url = json.loads(network.stdout.readline())["rpc"][0]["url"]
-            with Connection(url) as connection:
-                folder, flags = Path(scratch), ["--rpc", url, "--genesis", connection.network().hash]
-                customer = Wallet(connection, Key.make(), folder / "customer")
-                customer.faucet(1_000_000)
-                Trial(folder / "first", flags).play(connection, customer)
-                lines = [(name, line) for name in ("order", "run") for line in (folder / f"first/{name}.lines").read_text().splitlines()]
-                trials = [Trial(folder / str(at), flags, *line) for at, line in enumerate(lines[:: -int(every)])]
-                with ThreadPoolExecutor(8) as pool:
-                    killed = sum(trial.is_killed for trial in pool.map(lambda trial: trial.play(connection, customer), trials))
-        finally:
-            network.kill()
+    with tempfile.TemporaryDirectory() as scratch, Dev("--shards", 1, "--epoch-ms", 300) as network, Connection(network.urls[0]) as connection:
+        folder, flags = Path(scratch), ["--rpc", network.urls[0], "--genesis", connection.network().hash]
+        customer = Wallet(connection, Key.make(), folder / "customer")
+        customer.faucet(1_000_000)
+        Trial(folder / "first", flags).play(connection, customer)
+        lines = [(name, line) for name in ("order", "run") for line in (folder / f"first/{name}.lines").read_text().splitlines()]
+        trials = [Trial(folder / str(at), flags, *line) for at, line in enumerate(lines[:: -int(every)])]
+        with ThreadPoolExecutor(8) as pool:
+            killed = sum(trial.is_killed for trial in pool.map(lambda trial: trial.play(connection, customer), trials))
     # Some lines run only if an answer is late.
     assert killed >= 0.8 * len(trials), f"only {killed} of {len(trials)} shops have reached their line"
     print(f"The shop has survived a kill at {killed} of {len(lines)} lines.")
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]) if 2 <= len(sys.argv) <= 3 else __doc__)
+    sys.exit(main(*sys.argv[1:]) if len(sys.argv) <= 2 else __doc__)

@@ -23,6 +23,9 @@ from websockets.exceptions import ConnectionClosed
 import smt_client
 from smt_client import AsyncConnection, AsyncSharedObject, AsyncWallet, Connection, Journal, Key, SharedObject, SmtError, Wallet, t
 
+sys.path.append(str(Path(__file__).resolve().parents[3] / "node/tests"))
+from system.launcher import Dev  # noqa: E402
+
 PAYEE = Key.make().address("smtdev")
 FORK = multiprocessing.get_context("fork")
 
@@ -30,13 +33,8 @@ FORK = multiprocessing.get_context("fork")
 @contextlib.contextmanager
 def network(*flags):
     """Runs a development network of one shard, and yields its URL."""
-    env = {name: value for name, value in os.environ.items() if not name.startswith("SMT_")} | {"TMPDIR": FOLDER}
-    command = [os.environ["SMT_NODE"], "dev", "--json", "--shards", "1", "--rpc-port", "0", *flags]
-    with subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as node:
-        try:
-            yield json.loads(node.stdout.readline())["rpc"][0]["url"].replace("http", "ws")
-        finally:
-            node.kill()
+    with Dev("--shards", 1, *flags, stderr=subprocess.DEVNULL) as node:
+        yield node.urls[0].replace("http", "ws")
 
 
 def setUpModule():

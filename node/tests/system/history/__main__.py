@@ -1,20 +1,20 @@
-"""Records a history under faults, and checks it. scripts/history starts this, and describes the options."""
+"""Records a history under faults, and checks it. The script `run` beside it starts this, and describes the options."""
 
 import argparse
 import json
 import random
 import shutil
-import signal
 import sys
 import tempfile
 import time
 import traceback
 from pathlib import Path
 
-from cut_off import cut_off
-from net import NODES, REPLICAS, Net, until
-from verdicts import expect, verdicts
-from workload import Workload
+from ..launcher import exit_on_signals, until
+from .cut_off import cut_off
+from .net import NODES, REPLICAS, Net
+from .verdicts import expect, verdicts
+from .workload import Workload
 
 #: Each gets the network, and its replicas in a random order.
 FAULTS = {
@@ -116,16 +116,15 @@ def run(net, options):
 
 def main():
     parser = argparse.ArgumentParser(prog="scripts/history")
-    parser.add_argument("--node", required=True)
     parser.add_argument("--checker", required=True)
     parser.add_argument("--seconds", type=float, default=300)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--epoch-ms", type=int, default=1000)
     parser.add_argument("--retain-epochs", type=int, default=0)
     options = parser.parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    exit_on_signals()
     folder = Path(tempfile.mkdtemp(prefix="smt-history-"))
-    net = Net(options.node, folder, options.epoch_ms, ["--retain-epochs", str(options.retain_epochs)])
+    net = Net(folder, options.epoch_ms, ["--retain-epochs", str(options.retain_epochs)])
     try:
         run(net, options)
     except Exception as error:

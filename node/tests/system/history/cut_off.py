@@ -1,13 +1,13 @@
 """A replica is cut off from its shard while clients still reach it. Then it restarts with its old store."""
 
 import json
-import subprocess
 import threading
 
 from smt_client import Connection, Key, SharedObject, t
 from websockets.sync.client import connect
 
-from net import FOLLOWER, LONG_SECONDS, until
+from ..launcher import LONG_SECONDS, start, until
+from .net import FOLLOWER
 
 #: The follower asks this one first.
 LONELY = 0
@@ -71,17 +71,13 @@ def cut_off(net, check):
     threading.Thread(target=lambda: watched.extend(watcher.watch()), daemon=True).start()
     until("the clients see the first value", lambda: "red" in watched and getter.get() == "red")
     ends = {topic: subscribe(urls[LONELY], {"topic": topic, **params}) for topic, params in topics.items()}
-    with open(printed := net.folder / "watch.log", "w") as log:
-        command = subprocess.Popen([net.binary, "object", "--rpc", urls[LONELY], "watch", "table", "get", "colour"], stdout=log, stderr=log, env=net.env)
-    try:
+    printed = net.folder / "watch.log"
+    with start("object", "--rpc", urls[LONELY], "watch", "table", "get", "colour", log=printed, env=net.env):
         until("`object watch` prints the first value", lambda: "red" in printed.read_text())
         net.separate(LONELY, *OTHERS)
         put("green")
         until("a read and a watch move on to another replica", lambda: getter.get() == "green" and "green" in watched, 0.2)
         until("`object watch` says that the replica is behind", lambda: "is behind" in printed.read_text())
-    finally:
-        command.kill()
-        command.wait()
     check_refusals("a replica that is cut off")
     reasons = {topic: end() for topic, end in ends.items()}
     check("it ends its subscriptions", set(reasons.values()) == {"behind"}, reasons)

@@ -8,7 +8,7 @@ import time
 import cbor2
 from smt_client import Connection, Key, SharedObject, SmtError, t
 
-from net import until
+from ..launcher import until
 
 ALL = {"method": 1, "arguments": cbor2.dumps([]).hex()}
 MUTATORS = {"swap": (2, t.tuple(t.u32, t.u64)), "shift": (3, t.tuple(t.u32, t.u32, t.u64))}

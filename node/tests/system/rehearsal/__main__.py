@@ -1,25 +1,24 @@
-"""The dress rehearsal. scripts/rehearsal starts this, and describes the options; docs/internals/rehearsal.md describes the run."""
+"""The dress rehearsal. The script `run` beside it starts this, and describes the options; docs/internals/rehearsal.md describes the run."""
 
 import argparse
 import contextlib
 import signal
-import subprocess
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import health
-import plan
-from actor import same
-from applications import Arena, Cards, Chat, History, Probe, Queue, publish
-from crowd import Crowd
-from faults import Faults
-from machines import wait_until_ready
-from money import PREFIX, Auditor, Customers, key_in
-from monitor import Monitor
-from report import Report
-from testnet import Testnet
+from ..launcher import run
+from . import health, plan
+from .actor import same
+from .applications import Arena, Cards, Chat, History, Probe, Queue, publish
+from .crowd import Crowd
+from .faults import Faults
+from .machines import wait_until_ready
+from .money import PREFIX, Auditor, Customers, key_in
+from .monitor import Monitor
+from .report import Report
+from .testnet import Testnet
 
 
 def say(text):
@@ -106,7 +105,7 @@ def rehearse(stack, options, report):
 
 
 def version(program):
-    return program and subprocess.run([program, "--version"], capture_output=True, text=True, check=True).stdout.strip()
+    return program and run(program, "--version")
 
 
 def main():

@@ -4,7 +4,7 @@ import threading
 import time
 import traceback
 
-from net import LONG_SECONDS
+from ..launcher import LONG_SECONDS
 
 
 class Actor:

@@ -10,12 +10,11 @@ import sys
 
 from smt_client import Connection, Key, SharedObject, SmtError, rows, t
 
-from net import LONG_SECONDS, until
-from verdicts import verdicts
-from workload import MUTATORS, Workload
-
-import plan
-from actor import Actor, same
+from ..history.verdicts import verdicts
+from ..history.workload import MUTATORS, Workload
+from ..launcher import LONG_SECONDS, until
+from . import plan
+from .actor import Actor, same
 
 
 def publish(net, shard, module):

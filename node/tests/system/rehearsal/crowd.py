@@ -2,10 +2,9 @@
 
 import json
 
-from net import LONG_SECONDS
-
-import plan
-from actor import same
+from ..launcher import LONG_SECONDS
+from . import plan
+from .actor import same
 
 
 def _endpoints(nodes):

@@ -4,11 +4,10 @@ import shutil
 import subprocess
 import time
 
-from net import until
-
-import plan
-from machines import wait_until_ready
-from testnet import ROOT, find
+from ..launcher import ROOT, until
+from . import plan
+from .machines import wait_until_ready
+from .testnet import find
 
 
 class Faults:

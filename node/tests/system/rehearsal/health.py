@@ -3,7 +3,7 @@
 from itertools import pairwise
 from statistics import mean
 
-import plan
+from . import plan
 
 REST_SECONDS_MAX = 10
 #: The mean of the last quarter over that of the third. What grows with traffic from the start has 1.4.

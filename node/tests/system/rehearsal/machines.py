@@ -1,13 +1,11 @@
 """Machines, which are network namespaces with a home folder each, and the nodes that run on them."""
 
-import contextlib
-import http.client
-import json
 import os
 import shlex
-import subprocess
+import signal
 
-from net import LONG_SECONDS, until
+from .. import launcher
+from ..launcher import LONG_SECONDS, until
 
 
 class Machine:
@@ -26,7 +24,7 @@ class Machine:
         link.symlink_to(program)
 
     def attempt(self, command):
-        done = subprocess.run([*self._enter, "sh", "-c", command], cwd=self.home, env=self.env, input="", capture_output=True, text=True)
+        done = launcher.attempt(*self._enter, "sh", "-c", command, cwd=self.home, env=self.env, input="")
         with open(self.home / "commands.log", "a") as log:
             print(f"$ {command}\n{done.stdout}{done.stderr}", file=log)
         return done
@@ -40,22 +38,12 @@ class Machine:
 
     def spawn(self, name, command, ready=None, **settings):
         """Starts a program with its output in NAME.log, and waits until it has printed the word `ready`."""
-        path, words = self.home / f"{name}.log", [*self._enter, *shlex.split(command)]
-        with open(path, "ab") as log:
-            process = subprocess.Popen(words, cwd=self.home, env=self.env | settings, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        self._stack.callback(_end, process)
+        # SIGTERM, because the shaper has to delete its namespaces.
+        options = {"log": self.home / f"{name}.log", "ending": signal.SIGTERM, "cwd": self.home, "env": self.env | settings}
+        process = self._stack.enter_context(launcher.Process(*self._enter, *shlex.split(command), **options))
         if ready:
-            until(f"{name} prints '{ready}'", lambda: ready in path.read_text() or process.poll() is not None)
-            if process.poll() is not None:
-                raise RuntimeError(f"{name} has ended: {path.read_text()}")
+            process.wait_for(ready)
         return process
-
-
-def _end(process):
-    process.terminate()
-    with contextlib.suppress(subprocess.TimeoutExpired):
-        process.wait(10)
-    process.kill()
 
 
 class Node:
@@ -73,8 +61,7 @@ class Node:
 
     def kill(self):
         process, self.process = self.process, None
-        process.kill()
-        process.wait()
+        launcher.kill(process)
 
     def stop(self):
         process, self.process = self.process, None
@@ -86,35 +73,22 @@ class Node:
         return self.machine.run(f"smt-node {command} --state {self.state}")
 
     def is_ready(self):
-        if self.process.poll() is not None:
-            raise RuntimeError(f"node {self.name} has ended by itself, with the exit code {self.process.returncode}")
-        return self._request("GET", "/readyz")[0] == 200
+        self.process.check_running()
+        return launcher.is_ready(self.url)
 
     def call(self, method, params=None):
         """Returns the result, or None after any error."""
-        status, body = self._request("POST", "/", json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params or {}}))
-        return json.loads(body).get("result") if status == 200 else None
+        return launcher.call(self.url, method, params)
 
     def insist(self, method, params=None):
         return until(f"node {self.name} answers {method} {params or ''}", lambda: self.call(method, params), 0.2)
 
     def metrics(self):
         """Empty if the node does not answer."""
-        status, body = self._request("GET", "/metrics")
-        pairs = (line.rsplit(" ", 1) for line in body.splitlines() if line and not line.startswith("#"))
-        return {name: float(value) for name, value in pairs} if status == 200 else {}
+        return launcher.metrics(self.url)
 
     def metric(self, name):
         return until(f"node {self.name} reports {name}", lambda: name in (metrics := self.metrics()) and metrics, 0.2)[name]
-
-    def _request(self, verb, path, body=None):
-        with contextlib.closing(http.client.HTTPConnection(self.endpoint, timeout=20)) as connection:
-            try:
-                connection.request(verb, path, body)
-                response = connection.getresponse()
-                return response.status, response.read().decode()
-            except (OSError, http.client.HTTPException):
-                return None, ""
 
 
 def wait_until_ready(nodes):

@@ -6,10 +6,9 @@ import random
 from smt_client import Key, SmtError, Wallet
 from smt_client.key import account_of
 
-from net import LONG_SECONDS, until
-
-import plan
-from actor import Actor, same
+from ..launcher import LONG_SECONDS, until
+from . import plan
+from .actor import Actor, same
 
 PREFIX = "smttest"
 #: What each customer takes from the faucet.

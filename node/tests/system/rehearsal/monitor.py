@@ -5,7 +5,7 @@ import json
 import os
 from pathlib import Path
 
-from actor import Actor
+from .actor import Actor
 
 METRICS = {
     "cuts": "smt_epoch",

@@ -6,8 +6,7 @@ import statistics
 import time
 import traceback
 
-import health
-import plan
+from . import health, plan
 
 WORDS = {True: "holds", False: "**FAILED**", None: "not judged"}
 

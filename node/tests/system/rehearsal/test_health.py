@@ -2,8 +2,8 @@
 
 import unittest
 
-import health
-from actor import same
+from . import health
+from .actor import same
 
 HOUR, SUPPLY, BOUNDS = 3600, 1000, {"memory": 2000, "disk": 9000}
 SEATS = ["0-0", "0-1", "1-0", "2-0"]
@@ -65,7 +65,3 @@ class Checks(unittest.TestCase):
         self.assertTrue(same("", [1, 2], [1, 2], "")[1])
         for expected, found in [([1, 2], [1]), ([1, 2], [1, 1, 2]), (3, 4), ([], []), (0, 0)]:
             self.assertFalse(same("", expected, found, "")[1])
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -4,14 +4,13 @@ import re
 import shlex
 import shutil
 import tomllib
-from pathlib import Path
 
 from smt_client import Connection
 
-import plan
-from machines import Machine, Node, wait_until_ready
+from ..launcher import ROOT
+from . import plan
+from .machines import Machine, Node, wait_until_ready
 
-ROOT = Path(__file__).parents[4]
 PAGE = ROOT / "docs/operate/found-a-testnet.md"
 
 

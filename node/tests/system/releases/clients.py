@@ -2,8 +2,10 @@
 
 import json
 
-from home import HERE, NODE, Failed
 from smt_client import Connection, Key, SmtError, Wallet
+
+from ..launcher import Failed, program
+from .home import HERE
 
 
 def use(home, facts, language, idempotency_key):
@@ -40,7 +42,7 @@ def rust(home, job):
         ["verify receipt", job["receipt"]],
         ["pay", job["payee"], 7, "", "final", job["key"]],
     ]
-    printed = home.execute([NODE.parent / "examples/cases"], "\n".join(map(json.dumps, steps)))
+    printed = home.execute([program().parent / "examples/cases"], "\n".join(map(json.dumps, steps)))
     outcomes = [json.loads(line) for line in printed.splitlines()]
     if any("fails" in outcome for outcome in outcomes):
         raise Failed(printed)

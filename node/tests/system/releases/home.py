@@ -1,43 +1,21 @@
-"""A folder with the files of node operators and users, and the programs that work in it. SMT_NODE names the node's binary."""
+"""A folder with the files of node operators and users, and the programs that work in it."""
 
 import json
-import os
-import random
 import shlex
-import subprocess
-import time
 import tomllib
 from pathlib import Path
 
+from .. import launcher
+
 HERE = Path(__file__).resolve().parent
-NODE = Path(os.environ["SMT_NODE"]).absolute()
-#: Seconds that any one step may take.
-PATIENCE = 120
-
-
-class Failed(AssertionError):
-    """A command or a client has failed."""
-
-
-def eventually(attempt):
-    """Retries until `attempt` raises no AssertionError, and returns its result."""
-    end = time.monotonic() + PATIENCE
-    while True:
-        try:
-            return attempt()
-        except AssertionError:
-            if time.monotonic() > end:
-                raise
-            time.sleep(0.2)
 
 
 class Home:
     def __init__(self, folder):
         self.folder = Path(folder)
-        # Ports are fixed, so each run takes a loopback address of its own.
-        self.host = "127." + ".".join(str(random.randrange(1, 255)) for _ in range(3))
-        self.env = {name: value for name, value in os.environ.items() if not name.startswith("SMT_")}
-        self.env |= {"SMT_WALLET_DIR": "wallet", "SMT_PASSPHRASE_FILE": "passphrase"}
+        # The archives fix the ports.
+        self.host = launcher.own_host()
+        self.env = launcher.environment(SMT_WALLET_DIR="wallet", SMT_PASSPHRASE_FILE="passphrase")
         self.nodes = {}
 
     def __truediv__(self, name):
@@ -48,15 +26,12 @@ class Home:
         (self / name).touch(0o600)
         (self / name).write_text(text, encoding="utf-8")
 
-    def execute(self, command, stdin="", timeout=PATIENCE):
-        done = subprocess.run(command, cwd=self.folder, env=self.env, input=stdin, capture_output=True, text=True, timeout=timeout)
-        if done.returncode != 0:
-            raise Failed(f"{shlex.join(map(str, command))}\n{done.stdout}{done.stderr}")
-        return done.stdout
+    def execute(self, command, stdin="", timeout=launcher.LONG_SECONDS):
+        return launcher.run(*command, cwd=self.folder, env=self.env, input=stdin, timeout=timeout)
 
     def run(self, line, **options):
         """What `smt-node LINE` prints."""
-        return self.execute([NODE, *shlex.split(line)], **options)
+        return self.execute([launcher.program(), *shlex.split(line)], **options)
 
     def ask(self, line):
         """The command's JSON; a list if it prints several lines."""
@@ -83,16 +58,14 @@ class Home:
         """Starts the nodes with these names, and waits until they are ready."""
         names = [file.stem for pattern in patterns for file in self.folder.glob(f"settings/{pattern}.toml")]
         for name in names:
-            with open(self / f"{name}.log", "a") as log:
-                command = [NODE, "run", "--config", f"settings/{name}.toml"]
-                self.nodes[name] = subprocess.Popen(command, cwd=self.folder, env=self.env, stdout=log, stderr=log)
+            words = ["run", "--config", f"settings/{name}.toml"]
+            self.nodes[name] = launcher.start(*words, log=self / f"{name}.log", cwd=self.folder, env=self.env)
         for name in names:
-            eventually(lambda: self.check_ready(name))
+            launcher.eventually(lambda: self.check_ready(name))
 
     def check_ready(self, name):
-        for other, node in self.nodes.items():
-            if node.poll() is not None:
-                raise RuntimeError(f"{other} has ended:\n{(self / f'{other}.log').read_text()}")
+        for node in self.nodes.values():
+            node.check_running()
         self.run(f"status --rpc {self.url(name)}")
 
     def stop(self, name):
@@ -101,7 +74,5 @@ class Home:
         node.wait()
 
     def kill_all(self):
-        for node in self.nodes.values():
-            node.kill()
-        while self.nodes:
-            self.nodes.popitem()[1].wait()
+        launcher.kill(*self.nodes.values())
+        self.nodes.clear()

@@ -1,4 +1,4 @@
-"""Uses a release as its operators and users would, and archives their files: record.py PROGRAMS CIRCUITS. scripts/freeze runs it."""
+"""Uses a release as its operators and users would, and archives their files. `freeze` runs it, with PROGRAMS and CIRCUITS."""
 
 import json
 import re
@@ -10,9 +10,11 @@ import tempfile
 import time
 from pathlib import Path
 
-import clients
-from home import HERE, Home, eventually
 from smt_client import Key
+
+from ..launcher import ROOT, eventually
+from . import clients
+from .home import HERE, Home
 
 #: The recording's clock starts on 1 January 2020. So the data is years old from its first day, and in no test machine's future.
 BEGIN = 1_577_836_800
@@ -30,7 +32,7 @@ class Recording:
         self.facts["answers"] |= {line: self.home.ask(line) for line in lines}
 
     def set_the_clock_back(self):
-        self.home.execute(["cc", "-shared", "-fPIC", "-o", "clock.so", HERE / "../../all/support/wrongclock.c"])
+        self.home.execute(["cc", "-shared", "-fPIC", "-o", "clock.so", ROOT / "node/tests/all/support/wrongclock.c"])
         self.home.env |= {"LD_PRELOAD": str(self.home / "clock.so"), "WRONGCLOCK_S": str(BEGIN - int(time.time()))}
 
     def make_keys(self):
@@ -52,7 +54,7 @@ class Recording:
         faucet = re.search(r"smttest1\w+", home.run("faucet new --out faucet.key"))[0]
         home.configure("aurora-faucet", "aurora", 19510, faucet_key="faucet.key")
         # Making a key takes minutes, so this one is from the genesis of another test.
-        other = json.loads((HERE / "../../../explorer/test/own-key.json").read_text())["smt_getGenesis"]["result"]
+        other = json.loads((ROOT / "node/explorer/test/own-key.json").read_text())["smt_getGenesis"]["result"]
         (home / "proof.vk").write_bytes(bytes.fromhex(other["file"])[6:302])
         description = [
             'name = "aurora"\nkind = "test"\nshards = 1\nreplicas = 3\nverifying_key = "proof.vk"',

@@ -12,8 +12,9 @@ import tarfile
 import tempfile
 import unittest
 
-import clients
-from home import HERE, Failed, Home, eventually
+from ..launcher import Failed, eventually
+from . import clients
+from .home import HERE, Home
 
 #: Fields of answers that depend on when they are given, and wordings.
 PASSING = {"old", "text", "warning"}

@@ -1,0 +1,1 @@
+"""Histories of calls under faults, and their check."""

@@ -1,0 +1,1 @@
+"""The files that each release has left, and the tests that continue with them."""
