@@ -1,6 +1,6 @@
 // Compiles every instance (sources.mjs) and compares hash and constraints with hashes.json. Called by scripts/circuits.
 //
-//   node compile.mjs BUILD MODULES [--write]
+//   node compile.mjs BUILD MODULES [--check | --write]
 //
 // BUILD: folder for what is compiled, kept between runs. MODULES: the node_modules folder with circom2 in it.
 // hashes.json, per instance: constraints at O1 (the level in use), and SHA-256 of the .r1cs. Writing it approves other

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Prints the libraries in smt-node with their licences, and then the texts of those licences. scripts/release calls this."""
 
+import argparse
 import json
 import re
 import subprocess
@@ -61,6 +62,7 @@ def packages():
 
 
 def main():
+    argparse.ArgumentParser(prog="scripts/generate licences", description=__doc__).parse_args()
     print(HEAD)
     users = {}
     for library in sorted({*crates(), *packages()}):
