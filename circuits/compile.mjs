@@ -1,4 +1,4 @@
-// Compiles every instance (sources.mjs) and compares hash and constraints with hashes.json. Called by scripts/circuits.
+// Compiles every instance (sources.mjs) and compares hash and constraints with hashes.json. Called by scripts/generate circuits.
 //
 //   node compile.mjs BUILD MODULES [--check | --write]
 //

@@ -1,4 +1,4 @@
-// Compares what circomspect finds with the answers in findings.json. Called by scripts/circuits --analyse.
+// Compares what circomspect finds with the answers in findings.json. Called by scripts/test constraints --analyse.
 //
 //   node findings.mjs REPORT
 //

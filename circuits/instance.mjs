@@ -1,4 +1,4 @@
-// Compiles one instance for a prover: NAME.r1cs and NAME.wasm in a folder. Called by scripts/circuits and scripts/run.
+// Compiles one instance for a prover: NAME.r1cs and NAME.wasm in a folder. Called by scripts/generate circuits --instance.
 //
 //   node instance.mjs BUILD MODULES NAME OUT [--look]
 //

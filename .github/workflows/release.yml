@@ -35,7 +35,7 @@ jobs:
       - name: Make the files
         run: scripts/release --work /dist
       - name: Try them
-        run: scripts/release-check /dist/files
+        run: scripts/test release-check /dist/files
       - name: Compile again and compare
         run: scripts/release reproduce --work /dist
       - uses: actions/upload-artifact@v4

@@ -33,7 +33,7 @@ enum Command {
     Peers(smt_bench::peers::Options),
     /// Payments, a chat and a new replica in a shard with public limits, while strangers try to exhaust it.
     Hostile(smt_bench::hostile::Options),
-    /// The attacks of `hostile` against a running shard, for scripts/rehearsal.
+    /// The attacks of `hostile` against a running shard, for scripts/test rehearsal.
     Attack(smt_bench::hostile::victim::Options),
     /// Print the addresses that a test network has to fund for `tps --endpoints` and `attack`. Anybody can derive their keys.
     Accounts {
@@ -44,7 +44,7 @@ enum Command {
         #[arg(long, value_name = "N")]
         count: u32,
     },
-    /// A network under load whose replicas are killed, upgraded or replaced, for scripts/testnet.
+    /// A network under load whose replicas are killed, upgraded or replaced, for scripts/test testnet.
     Testnet(smt_bench::testnet::Options),
     /// What a recursive proof costs: one circuit, one proof after another.
     Proofs(smt_bench::proofs::Options),

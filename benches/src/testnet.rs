@@ -1,4 +1,4 @@
-//! `smt-bench testnet`, which `scripts/testnet` calls and documents: processes that find each other through one bootnode,
+//! `smt-bench testnet`, which `scripts/test testnet` calls and documents: processes that find each other through one bootnode,
 //! under the load of `smt-bench tps`.
 //!
 //! | module | holds |
@@ -31,7 +31,7 @@ use network::Network;
 /// Longest wait for a replica.
 const LONG: Duration = Duration::from_secs(60);
 
-/// The options of `scripts/testnet`; see its `--help`.
+/// The options of `scripts/test testnet`; see its `--help`.
 #[derive(Debug, Args)]
 pub struct Options {
     #[arg(long, default_value_t = 3)]

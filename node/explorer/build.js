@@ -20,7 +20,7 @@ function fail(message) {
 }
 
 if (process.argv.includes("--check")) {
-  if (!isCurrent()) fail("dist/light.wasm is not of the sources here: run 'scripts/wasm --embed'");
+  if (!isCurrent()) fail("dist/light.wasm is not of the sources here: run 'scripts/generate light-client --embed'");
   for (const [file, text] of Object.entries(files)) {
     if (readFileSync(file, "utf8") !== text) fail(`${file} is not what the sources give: run 'npm run build'`);
   }

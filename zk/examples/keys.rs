@@ -1,4 +1,4 @@
-//! Writes the built-in verifying keys: `keys FOLDER OUT NAME…`, as `scripts/circuits --keys` calls it.
+//! Writes the built-in verifying keys: `keys FOLDER OUT NAME…`, as `scripts/generate circuits --keys` calls it.
 //!
 //! FOLDER has the compiled instances; their proving keys are made there where they are missing. OUT gets `NAME.vk`:
 //! ark-groth16's compressed form, then the 32 bytes of its hash.

@@ -2,7 +2,7 @@
 //!
 //! | file | what | made by |
 //! | --- | --- | --- |
-//! | `NAME.r1cs` | the constraints; their hash is the one in `circuits/hashes.json` | `scripts/circuits --instance NAME` |
+//! | `NAME.r1cs` | the constraints; their hash is the one in `circuits/hashes.json` | `scripts/generate circuits --instance NAME` |
 //! | `NAME.wasm` | the witness program | the same |
 //! | `NAME.r1cs.br` | the constraints in Brotli, which a release has instead of `NAME.r1cs` | `node/package/share` |
 //! | `NAME-VK.key`, `NAME-VK.vk` | a network's own key, and the verifying key in it (296 bytes); VK: the first digits of its hash | `smt-node zk import` or `zk setup` |

@@ -6,7 +6,7 @@ use ciborium::Value;
 use smt_ledger::objects::{LiveObjects, PART_BYTES, RegistryMethod, built_in, program_hash};
 use smt_types::Address;
 
-/// The compiled program. It is kept in the repository, so that a seed gives the same run with every compiler. `scripts/sim --trader` renews it.
+/// The compiled program. It is kept in the repository, so that a seed gives the same run with every compiler. `scripts/generate trader` renews it.
 pub const MODULE: &[u8] = include_bytes!("../trader.wasm");
 
 /// A method and its arguments.

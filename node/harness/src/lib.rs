@@ -1,4 +1,4 @@
-//! Starts, kills and awaits networks of `smt-node` processes, for the node's tests, the benchmarks and `scripts/testnet`.
+//! Starts, kills and awaits networks of `smt-node` processes, for the node's tests, the benchmarks and `scripts/test testnet`.
 //!
 //! | module | holds |
 //! | --- | --- |

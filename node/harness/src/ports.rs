@@ -9,7 +9,7 @@ use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
 
-/// Above the default ports of `smt-node` and `scripts/testnet`.
+/// Above the default ports of `smt-node` and `scripts/test testnet`.
 const FIRST: u16 = 10_000;
 const BLOCK: u16 = 64;
 

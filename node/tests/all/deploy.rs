@@ -104,7 +104,7 @@ fn texts(list: &Value) -> Vec<String> {
     list.as_array().unwrap().iter().map(|text| text.as_str().unwrap().to_owned()).collect()
 }
 
-/// `scripts/deployments` starts the containers.
+/// `scripts/test deployments` starts the containers.
 #[test]
 fn containers_of_the_compose_file_share_only_the_public_volume() {
     let compose: Value = serde_saphyr::from_str(&file("node/deploy/compose.yml")).unwrap();

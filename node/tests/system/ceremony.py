@@ -1,10 +1,10 @@
 """Rehearses the ceremony for a proof's key that docs/operate/proof-keys.md describes: snarkjs holds it, smt-node verifies it.
 
-    scripts/ceremony             with the tests' small circuit; some 20 seconds
-    scripts/ceremony --large     also with one of 2^15 rows, from where on snarkjs hashes circuits in parts: some minutes
-    scripts/ceremony --pool      also for the shielded pool, as in docs/operate/pool.md: some minutes
-    scripts/ceremony --write     makes the first phase and the ceremony in zk/tests/ceremony anew: the hashes in
-                                 zk/src/ceremony/tests.rs change with them
+    scripts/test ceremony             with the tests' small circuit; some 20 seconds
+    scripts/test ceremony --large     also with one of 2^15 rows, from where on snarkjs hashes circuits in parts: some minutes
+    scripts/test ceremony --pool      also for the shielded pool, as in docs/operate/pool.md: some minutes
+    scripts/test ceremony --write     makes the first phase and the ceremony in zk/tests/ceremony anew: the hashes in
+                                      zk/src/ceremony/tests.rs change with them
 
 Step and Join each need a ceremony of their own, with the same commands.
 

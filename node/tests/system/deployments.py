@@ -1,6 +1,6 @@
 """Runs the files of node/deploy, and shows that each deployment carries payments across a kill and a restart.
 
-  scripts/deployments PROGRAM [image] [compose] [systemd] [helm] [--circuits DIR] [--work DIR]
+  scripts/test deployments PROGRAM [image] [compose] [systemd] [helm] [--circuits DIR] [--work DIR]
 
   PROGRAM         the smt-node to deploy, such as target/release/smt-node. Or the folder with the files of a release, whose image and
                   Debian package are then used
@@ -9,7 +9,7 @@
   systemd         three instances of the unit, under a systemd that runs in a container
   helm            the chart, with nine replicas, a follower and the faucet
   --circuits DIR  also runs the chart's prover until a payment is proven, which takes some minutes. DIR has the files of
-                  'scripts/circuits --instance step-3-3-2'
+                  'scripts/generate circuits --instance step-3-3-2'
   --work DIR      for images (2 GB, kept for the next run) and logs (default: target/deployments). Keep its path short, since it has sockets
 
 Without a name, all four run. Each founds a test network and pays without a pause, while

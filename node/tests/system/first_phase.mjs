@@ -1,4 +1,4 @@
-// Writes a large first phase for `scripts/ceremony`, in place of the public one that a real ceremony downloads. Its secrets are
+// Writes a large first phase for `scripts/test ceremony`, in place of the public one that a real ceremony downloads. Its secrets are
 // public. Knowing them, we transform numbers where `snarkjs powersoftau prepare phase2` has to transform points, which is far slower.
 //
 //   node first_phase.mjs FOLDER_WITH_SNARKJS POWER FILE

@@ -1,8 +1,8 @@
 """A network that proves itself, from the outside: real circuits, real proofs, and a prover that gets killed.
 
-    scripts/proofs [--circuits DIR] [--count N] [--no-snarkjs]
-    scripts/proofs --shards 9       a larger network (9 or 27 shards): every node must accept N proofs (default 2)
-    scripts/proofs --shards 81      the tree of proofs, made by three provers; see below
+    scripts/test proofs [--circuits DIR] [--count N] [--no-snarkjs]
+    scripts/test proofs --shards 9       a larger network (9 or 27 shards): every node must accept N proofs (default 2)
+    scripts/test proofs --shards 81      the tree of proofs, made by three provers; see below
 
 Starts `smt-node dev` with an empty state and checks that
 

@@ -1,6 +1,6 @@
 """Tries the files of scripts/release as their users would, in containers of a bare Debian 12 that have no network.
 
-  scripts/release-check FILES [CHECK…] [--commit REVISION] [--work DIR]
+  scripts/test release-check FILES [CHECK…] [--commit REVISION] [--work DIR]
 
   FILES     the folder with the files, such as target/dist/files
   contents  every file is there and has its checksum, the program accepts its circuits, and --version names the commit (default: HEAD)
@@ -12,7 +12,7 @@
 
   --work DIR  for images and logs (default: the folder 'containers' beside FILES)
 
-Without a name, all run. It needs root and a Debian mirror. 'scripts/packages --from FILES' tries the client libraries.
+Without a name, all run. It needs root and a Debian mirror. 'scripts/test packages --from FILES' tries the client libraries.
 """
 
 import argparse

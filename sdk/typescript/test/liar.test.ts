@@ -1,7 +1,7 @@
 // Each client pays and calls behind an endpoint that lies at random. Afterwards the endpoint submits all that it has held back, an honest one
 // finishes the open payments, and the network's record is compared with what the client has reported.
 //
-// `scripts/liar` makes the long run. It sets LIES, SEED and LANGUAGES, and CARELESS to show that the comparison catches a careless application.
+// `scripts/test liar` makes the long run. It sets LIES, SEED and LANGUAGES, and CARELESS to show that the comparison catches a careless application.
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { resolve } from "node:path";
@@ -211,7 +211,7 @@ test("behind an endpoint that lies at random", { skip: skip || skipCompiler, con
   }
 
   const tests = LANGUAGES.map((language) => context.test(language, { skip: language === "python" && skipPython }, async (context) => {
-    context.diagnostic(`to repeat: scripts/liar --language ${language} --lies ${LIES} --seed ${SEED}`);
+    context.diagnostic(`to repeat: scripts/test liar --language ${language} --lies ${LIES} --seed ${SEED}`);
     const { faults, counts } = await new Run(world, language, objects.get(language)!, LIES, careful).go(SEED);
     context.diagnostic(JSON.stringify(counts));
     assert.deepEqual(faults, []);

@@ -1,4 +1,4 @@
-// Installs the three packed client libraries into empty projects, and runs the book's examples there. `scripts/packages` starts this.
+// Installs the three packed client libraries into empty projects, and runs the book's examples there. `scripts/test packages` starts this.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

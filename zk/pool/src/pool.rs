@@ -4,7 +4,7 @@ use smt_object::Data as _;
 use smt_pool_program::{GROUPS_PER_PURCHASE, Terms};
 use smt_types::{Address, Amount, Digest, Domain, hash};
 
-/// The module, as `scripts/pool --write` has compiled it.
+/// The module, as `scripts/generate pool --write` has compiled it.
 pub const PROGRAM: &[u8] = include_bytes!("../built/pool.wasm");
 
 /// The key of the [`Terms`] in the object's state.

@@ -12,7 +12,7 @@ use smt_verify::KeyError;
 use smt_zk::{Inputs, R1cs, artefacts, ceremony, compressed, recursion, solo};
 use std::path::{Path, PathBuf};
 
-/// The circuit's name for `scripts/circuits` and `smt-node zk`.
+/// The circuit's name for `scripts/generate circuits` and `smt-node zk`.
 pub const CIRCUIT: &str = "transfer-16";
 
 /// How many inputs it has: two paths with four for each level, and twelve others.

@@ -1,5 +1,5 @@
 //! Ceremonies over a circuit of 31 constraints. `zk/tests/ceremony` has a first phase and a whole ceremony made by snarkjs
-//! (`scripts/ceremony --write`).
+//! (`scripts/test ceremony --write`).
 use super::*;
 use crate::r1cs::R1cs;
 use ark_bn254::{G1Affine, G2Affine};

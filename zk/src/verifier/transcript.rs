@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     /// Poseidon of 1 to 16 as go-iden3-crypto has it, which is element 0 of the state. Nothing else is known from
-    /// elsewhere for this width; `scripts/circuits --test` holds the circuit against circomlib's for all elements.
+    /// elsewhere for this width; `scripts/test constraints` holds the circuit against circomlib's for all elements.
     #[test]
     fn permutation_is_circomlibs() {
         let mut transcript = Transcript { state: std::array::from_fn(|i| Fr::from(i as u64)) };

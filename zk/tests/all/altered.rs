@@ -1,5 +1,5 @@
 //! Honest witnesses of the Groth16 verifier's circuits with one thing altered as an attacker would, and everything after it
-//! computed anew: some constraint must be against each. `scripts/circuits --altered` runs a hundred thousand of them.
+//! computed anew: some constraint must be against each. `scripts/test constraints --altered` runs a hundred thousand of them.
 //!
 //! **What is computed from what.** Hints that are inputs come from `smt_zk::verifier`, altered at one index and then closed as
 //! an honest prover closes them: transcript, challenges, quotient, carries. Inner signals come from the constraints alone, by
@@ -166,7 +166,7 @@ fn run(instance: &Instance, seed: u64, count: u64, report: bool) {
     );
     if let Some(index) = all.iter().find_map(|(_, _, wrong)| *wrong) {
         panic!(
-            "{0}: to see it again: SMT_SEED={seed} SMT_REPLAY={0}/{index} scripts/circuits --altered",
+            "{0}: to see it again: SMT_SEED={seed} SMT_REPLAY={0}/{index} scripts/test constraints --altered",
             instance.name
         );
     }
@@ -193,7 +193,7 @@ type Maker<'a> = &'a dyn Fn() -> Box<dyn Source>;
 
 /// `SMT_ALTERED` on all templates, most of them on the small ones, and some on the whole circuit.
 #[test]
-#[ignore = "for scripts/circuits --altered"]
+#[ignore = "for scripts/test constraints --altered"]
 fn many_altered_witnesses_are_refused() {
     let (seed, count) = (number("SMT_SEED", 1), number("SMT_ALTERED", 100_000));
     let replay = std::env::var("SMT_REPLAY").ok();
@@ -223,7 +223,7 @@ fn many_altered_witnesses_are_refused() {
 
 /// `SMT_WHOLE` on a `Step` that verifies its predecessor.
 #[test]
-#[ignore = "for scripts/circuits --altered"]
+#[ignore = "for scripts/test constraints --altered"]
 fn altered_witnesses_of_a_step_are_refused() {
     let mut network = Network::new(1, 3, 1000);
     let first = network.first_steps().remove(0);
@@ -234,7 +234,7 @@ fn altered_witnesses_of_a_step_are_refused() {
 
 /// `SMT_WHOLE` on a `Join`, spread over its three verifiers.
 #[test]
-#[ignore = "for scripts/circuits --altered"]
+#[ignore = "for scripts/test constraints --altered"]
 fn altered_witnesses_of_a_join_are_refused() {
     let mut network = Network::new(4, 3, 1000);
     network.cut(0, &[(80, 10)], &[]);

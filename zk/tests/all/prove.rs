@@ -1,4 +1,4 @@
-//! Proofs over circom's artefacts. The small ones are in `circuits/vectors`; `Step` and `Join` are compiled by `scripts/circuits`,
+//! Proofs over circom's artefacts. The small ones are in `circuits/vectors`; `Step` and `Join` are compiled by `scripts/generate circuits`,
 //! whose `--prove` runs the test that needs them.
 
 use crate::common::Network;
@@ -138,7 +138,7 @@ fn a_constraint_system_is_read_whole_or_not_at_all() {
 
 /// Real proofs of 81 real ledgers, under the development keys. Needs `SMT_CIRCUITS`, the folder with what is compiled.
 #[test]
-#[ignore = "needs compiled circuits: scripts/circuits --prove"]
+#[ignore = "needs compiled circuits: scripts/test constraints --prove"]
 fn three_steps_and_a_join_prove_81_shards() {
     let folder = PathBuf::from(std::env::var_os("SMT_CIRCUITS").unwrap());
     let open = |name| smt_zk::artefacts::open(&folder, &folder, name, None, &mut |_| {}).unwrap();

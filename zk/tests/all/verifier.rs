@@ -1,5 +1,5 @@
 //! `circuits/vectors/verifier.json`: hints for the circuits of the Groth16 verifier, honest ones and an attacker's.
-//! Here the file is held against this crate and against ark-bn254; in `scripts/circuits --test` against the compiled
+//! Here the file is held against this crate and against ark-bn254; in `scripts/test constraints` against the compiled
 //! circuits.
 //!
 //! A row is accepted, or says how many rows of the circuit it violates, with everything computed from what was altered;

@@ -1,6 +1,6 @@
 //! The circuits that a network can be proven with, and their keys.
 //!
-//! `keys/NAME.vk` is written by `scripts/circuits --keys`: ark-groth16's compressed form, then the 32 bytes of its hash.
+//! `keys/NAME.vk` is written by `scripts/generate circuits --keys`: ark-groth16's compressed form, then the 32 bytes of its hash.
 
 use crate::groth16::KEY_BYTES;
 use crate::poseidon::Poseidon;

@@ -1,4 +1,4 @@
-// What the WebAssembly module accepts and refuses: node test.mjs MODULE BUNDLE, as scripts/wasm calls it.
+// What the WebAssembly module accepts and refuses: node test.mjs MODULE BUNDLE, as scripts/generate light-client calls it.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

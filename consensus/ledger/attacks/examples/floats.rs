@@ -1,4 +1,4 @@
-//! Checks the digest of all floating-point instructions with nothing but the engine, so that `scripts/floats` can cross-compile it quickly.
+//! Checks the digest of all floating-point instructions with nothing but the engine, so that `scripts/test floats` can cross-compile it quickly.
 #![allow(clippy::unwrap_used, reason = "a test")]
 
 use smt_attacks::floats::{DIGEST, digest};

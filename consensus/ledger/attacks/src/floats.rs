@@ -1,6 +1,6 @@
 //! Runs every floating-point instruction on the values where processors could differ, and hashes the bits of all results.
 //!
-//! A test of the ledger checks [`DIGEST`] on this machine, and `scripts/floats` on aarch64.
+//! A test of the ledger checks [`DIGEST`] on this machine, and `scripts/test floats` on aarch64.
 #![allow(clippy::arithmetic_side_effects, reason = "small numbers of our own")]
 
 use crate::source::{Source, data};

@@ -115,7 +115,7 @@ def run(net, options):
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="scripts/history")
+    parser = argparse.ArgumentParser(prog="scripts/test history")
     parser.add_argument("--checker", required=True)
     parser.add_argument("--seconds", type=float, default=300)
     parser.add_argument("--seed", type=int, default=1)

@@ -1,4 +1,4 @@
-"""Users of the release's example applications, with the clients that the release generates, and the clients of scripts/history."""
+"""Users of the release's example applications, with the clients that the release generates, and the clients of the history test."""
 
 import contextlib
 import hashlib
@@ -137,7 +137,7 @@ class Probe(Actor):
 
 
 class History(Actor):
-    """Runs the clients of scripts/history. Its own steps copy the object's log before the replicas prune it."""
+    """Runs the clients of the history test. Its own steps copy the object's log before the replicas prune it."""
 
     def __init__(self, net, shard):
         super().__init__("history")

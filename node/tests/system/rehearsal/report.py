@@ -63,7 +63,7 @@ class Report:
             ("faults", f"a kill, a cut or a wrong clock lasts {plan.fault_seconds(seconds)} s"),
         ]
         parts = [
-            "<!-- Written by scripts/rehearsal. Run it again instead of editing this page. -->",
+            "<!-- Written by scripts/test rehearsal. Run it again instead of editing this page. -->",
             "# Report of the rehearsal",
             f"**A [rehearsal](rehearsal.md) of {seconds // 60} minutes {outcome}** on {datetime.date.today()}.{too_short}",
             _table(("what", "in this run"), setting),

@@ -1,6 +1,6 @@
 //! The shielded pool. `docs/internals/pool.md` explains its design.
 //!
-//! Wallets trust only the module that is built into them. After a change here, run `scripts/pool --write`.
+//! Wallets trust only the module that is built into them. After a change here, run `scripts/generate pool --write`.
 
 mod frontier;
 mod records;

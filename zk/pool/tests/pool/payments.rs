@@ -13,7 +13,7 @@ fn history(world: &World, user: u8) -> Vec<(EventKind, u64, u64)> {
 #[test]
 fn money_goes_in_changes_hands_and_comes_out_with_real_proofs() {
     let (mut world, prover) = (World::new(&[5_000]), Prover::development().unwrap());
-    assert_eq!(prover.verifying_key(), VerifyingKey::development(), "run scripts/pool --write");
+    assert_eq!(prover.verifying_key(), VerifyingKey::development(), "run scripts/generate pool --write");
     assert!(prover.verifying_key().is_insecure());
     assert_eq!(world.state::<Terms>(TERMS_KEY), world.pool.terms);
     for (user, order) in [(ANN, send(BOB, 3_000)), (BOB, withdraw(1_000)), (BOB, exit())] {

@@ -45,7 +45,7 @@ pub(crate) fn file(name: &str) -> Vec<u8> {
     assert_eq!(
         want,
         hex::encode(Sha256::digest(&bytes)),
-        "{name}: other constraints; scripts/circuits --write renews them"
+        "{name}: other constraints; scripts/generate circuits --write renews them"
     );
     bytes
 }

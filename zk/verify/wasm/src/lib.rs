@@ -1,4 +1,4 @@
-//! The light client for browsers and other hosts of WebAssembly, as four functions over plain memory. `scripts/wasm` builds it,
+//! The light client for browsers and other hosts of WebAssembly, as four functions over plain memory. `scripts/generate light-client` builds it,
 //! and `light.mjs` beside this crate calls it from JavaScript.
 //!
 //! 1. [`smt_input`] makes room for the question and says where. The question is the genesis hash (32 bytes), the keys, and the file, as
