@@ -1,19 +1,16 @@
 // A development network and a browser, for shots.js and cost.js.
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
-import { createInterface } from "node:readline";
 import { chromium } from "playwright-core";
+import { circuits, launch } from "../../sdk/typescript/test/launcher.mjs";
 
-const { SMT_NODE, CHROMIUM = "/usr/bin/chromium", ...env } = process.env;
+const { CHROMIUM = "/usr/bin/chromium" } = process.env;
 
-/** Runs `smt-node dev` with these flags while `use` runs. */
+/** Runs `smt-node dev` with these flags while `use` runs. With SMT_CIRCUITS, the network is proven. */
 export async function withNetwork(flags, use) {
-  if (!SMT_NODE) throw new Error("set SMT_NODE to the path of smt-node");
-  const node = spawn(SMT_NODE, ["dev", "--json", "--rpc-port", "0", ...flags], { env, stdio: ["ignore", "pipe", "inherit"] });
-  const [line] = await once(createInterface(node.stdout), "line");
-  await use(JSON.parse(line).rpc.map(({ url }) => url), node.pid).finally(() => node.kill());
+  const proving = circuits && !flags.some((flag) => flag.startsWith("--circuits")) ? ["--circuits", circuits] : [];
+  const { node, urls } = await launch(...proving, ...flags);
+  await use(urls, node.pid).finally(() => node.kill());
 }
 
 /** Runs a browser with one tab while `use` runs. The tab gets the files of dist instead of those that the node has embedded. */

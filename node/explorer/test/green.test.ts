@@ -13,9 +13,9 @@ import { whole } from "../../../sdk/typescript/src/certifier.js";
 import { readHeader } from "../../../sdk/typescript/src/committee.js";
 import { addressBytes, addressText, Connection, Journal, Key, SharedObject, t, verifyGenesis, Wallet } from "../../../sdk/typescript/src/index.js";
 import { browse, skipBrowser } from "../../../sdk/typescript/test/browser.js";
-import { skip, start } from "../../../sdk/typescript/test/dev.js";
+import { launch, skip } from "../../../sdk/typescript/test/dev.js";
 import { genesis as foreignGenesis, genesisOf, inParts } from "../../../sdk/typescript/test/genesis.js";
-import { call, folder, ready, underPath } from "./nodes.js";
+import { call, folder, underPath } from "./nodes.js";
 import { type Answer, replay } from "./replay.js";
 import { nodeAt, sweep } from "./sweep.js";
 import { open, pinGenesis, says } from "./tab.js";
@@ -30,8 +30,8 @@ async function prepare() {
   const state = join(folder, "green");
   mkdirSync(state);
   writeFileSync(join(state, "dev-network.json"), JSON.stringify({ shards: 3, replicas: 3, seed: 7, epoch_ms: 1000, accounts: 0, balance: 0, nonce: 0, public_limits: false, closed: false }));
-  const node = start(["dev", "--json", "--seed", "7", "--state", state, "--rpc-port", "0"], { stdio: ["ignore", "pipe", "inherit"] });
-  const { rpc: [{ url }], keys } = await ready(node);
+  const { node, about } = await launch("--seed", "7", "--state", state);
+  const { rpc: [{ url }], keys } = about;
   const headers = await Promise.all(["0", "1", "2"].map(async (shard) => (await call(url, "smt_getSnapshot", { shard, epoch: "0" })).header));
   // The points stand after the version and the state.
   const proof = bundle.slice(2 * 129, 2 * 257);

@@ -4,12 +4,11 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { once } from "node:events";
-import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { WebSocket } from "ws";
 import { addressBytes, Connection, SharedObject } from "../../../sdk/typescript/src/index.js";
 import { skipBrowser } from "../../../sdk/typescript/test/browser.js";
-import { circuits, command, FIXTURES, publish, skip, skipCompiler, start } from "../../../sdk/typescript/test/dev.js";
+import { circuits, command, FIXTURES, launch, publish, skip, skipCompiler } from "../../../sdk/typescript/test/dev.js";
 import { call } from "./nodes.js";
 import { nodeAt, sweep } from "./sweep.js";
 import { open, openWallet, pinGenesis } from "./tab.js";
@@ -19,10 +18,8 @@ const skipProofs = !circuits && "SMT_CIRCUITS names no folder with circuits";
 test("what objects take, pay, refuse and keep is proven, with fees and deposits, across shards and a kill", { skip: skip || skipBrowser || skipCompiler || skipProofs }, async () => {
   const state = mkdtempSync(join(tmpdir(), "smt-proven-"));
   const run = async () => {
-    const node = start(["dev", "--json", "--public-limits", "--circuits", circuits!, "--state", state, "--rpc-port", "0"], { stdio: ["ignore", "pipe", "inherit"] });
-    const [line] = await once(createInterface(node.stdout!), "line");
-    const urls: string[] = JSON.parse(line).rpc.map(({ url }: { url: string }) => url);
-    return { urls, seed: JSON.parse(line).keys[0].seed as string, kill: () => (node.kill("SIGKILL"), once(node, "exit")) };
+    const { node, urls, about } = await launch("--public-limits", "--circuits", circuits!, "--state", state);
+    return { urls, seed: about.keys[0].seed as string, kill: () => (node.kill("SIGKILL"), once(node, "exit")) };
   };
   let network = await run();
   const owner = ["--key-file", join(state, "owner")];

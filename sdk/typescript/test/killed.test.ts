@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { openSync, rmSync } from "node:fs";
-import { createServer } from "node:net";
 import { test } from "node:test";
-import { createInterface } from "node:readline";
 import { WebSocket } from "ws";
 import { Connection, decode, Key, type Operation, SharedObject, t } from "../src/index.js";
-import { binary, caughtUp, command, publish, random, skip, skipCompiler, start } from "./dev.js";
+import { binary, caughtUp, command, launchReplica, publish, random, reservePorts, skip, skipCompiler } from "./dev.js";
 
 const SECONDS = Number(process.env.KILL_SECONDS ?? 12);
 const SEED = Number(process.env.KILL_SEED ?? Date.now() % 100_000);
@@ -25,28 +23,15 @@ async function until(what: string, done: () => boolean) {
   for (const end = Date.now() + 20_000; !done(); await sleep(20)) assert.ok(Date.now() < end, `not within 20 seconds: ${what}`);
 }
 
-/** The first of six free ports. The system gives those from 32768 on to connections, and a killed replica would lose its own. */
-async function freePorts(): Promise<number> {
-  const first = 10_000 + Math.floor(Math.random() * 20_000);
-  const servers = Array.from({ length: 6 }, (_, at) => createServer().listen(first + at, "127.0.0.1"));
-  const free = await Promise.allSettled(servers.map((server) => once(server, "listening")));
-  servers.forEach((server) => server.close());
-  return free.every(({ status }) => status === "fulfilled") ? first : freePorts();
-}
-
 /** A network of three processes. */
 async function network() {
   rmSync(FOLDER, { recursive: true, force: true });
-  const port = await freePorts();
+  const port = await reservePorts(6);
   await command("genesis", "--out", FOLDER, "--shards", "1", "--seed", "1", "--base-port", String(port));
   const run = async (which: number) => {
     const files = ["--genesis", `${FOLDER}/genesis.bin`, "--address-book", `${FOLDER}/network.toml`, "--keys", `${FOLDER}/keys/root-${which}.key`];
     const log = openSync(`${FOLDER}/${which}.log`, "a");
-    const node = start(["run", ...files, "--state", `${FOLDER}/state-${which}`], { stdio: ["ignore", "pipe", log] });
-    const ended = once(node, "exit").then(() => assert.fail(`replica ${which} has ended; see ${FOLDER}/${which}.log`));
-    await Promise.race([once(createInterface(node.stdout!), "line"), ended]);
-    ended.catch(() => undefined);
-    return node;
+    return (await launchReplica([...files, "--state", `${FOLDER}/state-${which}`], log)).node;
   };
   const nodes = await Promise.all([0, 1, 2].map(run));
   return {

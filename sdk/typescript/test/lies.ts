@@ -1,9 +1,7 @@
 // What a hostile endpoint can answer. It holds no committee's keys, but it has everything that other networks and other payments have proven.
-import { once } from "node:events";
 import { writeFileSync } from "node:fs";
-import { createInterface } from "node:readline";
 import { Key } from "../src/index.js";
-import { command, launch, start } from "./dev.js";
+import { command, launch, launchReplica } from "./dev.js";
 import { type Answerer, ask, type Call, readOperation, readPayment, type Reply } from "./endpoint.js";
 import { refuse } from "./stand-in.js";
 
@@ -29,10 +27,9 @@ export async function loot(url: string, folder: string) {
   writeFileSync(`${folder}/net.toml`, `${shape}\nfee_accounts = ["${account}"]\n[accounts]\n${account} = 1000\n`);
   await command("genesis", "build", `${folder}/net.toml`, "--out", folder);
   const files = ["--genesis", `${folder}/genesis.bin`, "--keys", `${folder}/keys/ada-1.key`, "--state", `${folder}/state`];
-  const replica = start(["run", ...files, "--listen", "/ip4/127.0.0.1/tcp/0", "--rpc", "127.0.0.1:0"], { stdio: ["ignore", "pipe", "ignore"] });
-  const [ready] = await once(createInterface(replica.stdout!), "line");
-  const value = await identity(JSON.parse(ready.replace("ready ", "")).rpc);
-  replica.kill();
+  const replica = await launchReplica([...files, "--listen", "/ip4/127.0.0.1/tcp/0", "--rpc", "127.0.0.1:0"], "ignore");
+  const value = await identity(replica.rpc);
+  replica.node.kill();
 
   const { id, receipt } = await anyPayment(url);
   const seqProof = await ask(url, "smt_getSeqProof", { id });

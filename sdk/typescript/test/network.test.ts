@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { WebSocket } from "ws";
 import { type Address, Connection, decode, Journal, Key, type Operation, SharedObject, SmtError, t, Wallet } from "../src/index.js";
-import { binary, dev, env, skip } from "./dev.js";
+import { commandSync, dev, skip } from "./dev.js";
 
 class Table extends SharedObject {
   add = (key: string, by: bigint) => this.change(3, t.tuple(t.string, t.i64), [key, by], t.i64);
@@ -51,7 +50,7 @@ test("payments", { skip }, async () => {
   for (const receipt of [paid[0]!.receipt!, await ann.receipt(paid[0]!.id)]) {
     assert.ok(receipt.includes(paid[0]!.bytes));
     const flags = ["receipt", "verify", "-", "--genesis", "out/genesis.bin"];
-    assert.match(execFileSync(binary!, flags, { input: Buffer.from(receipt, "hex"), encoding: "utf8", env }), /^verified: .* paid 1 to /);
+    assert.match(commandSync(flags, { input: Buffer.from(receipt, "hex") }), /^verified: .* paid 1 to /);
   }
 });
 

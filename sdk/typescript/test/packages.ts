@@ -29,7 +29,7 @@ after(() => (unfinished > 0 ? console.log(`The projects are in ${FOLDER}`) : rmS
 
 function run(cwd: string, program: string, ...args: string[]): Promise<string> {
   // The compiler that RUSTC may name is the one for WebAssembly.
-  const own = { ...env, RUSTC: undefined, PYTHONPATH: undefined, SMT_WALLET_DIR: `${FOLDER}/wallet`, CARGO_TARGET_DIR: TARGET };
+  const own = { ...env, RUSTC: undefined, SMT_WALLET_DIR: `${FOLDER}/wallet`, CARGO_TARGET_DIR: TARGET };
   return new Promise((done, failed) => {
     execFile(program, args, { cwd, env: own, timeout: 1_800_000 }, (error, out) => (error ? failed(new Error(`${error.message}\n${out}`)) : done(out)));
   });
