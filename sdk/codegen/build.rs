@@ -20,20 +20,20 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         for file in [folder.join("Cargo.toml")].into_iter().chain(files(&folder.join("src"))?) {
             let name = file.strip_prefix(&folder)?.to_string_lossy().replace('\\', "/");
             let path = format!(r#"concat!(env!("CARGO_MANIFEST_DIR"), "/../../{from}/{name}")"#);
-            writeln!(list, r#"("{to}/{name}", include_str!({path})),"#)?;
+            writeln!(list, r#"("{to}/{name}", include_bytes!({path})),"#)?;
         }
     }
     Ok(fs::write(Path::new(&env::var("OUT_DIR")?).join("crates.rs"), format!("&[\n{list}]\n"))?)
 }
 
-/// The Rust files in and below a folder, in order.
+/// The sources in and below a folder, in order: Rust files, and the tables that they embed.
 fn files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
         if path.is_dir() {
             found.extend(files(&path)?);
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
+        } else if path.extension().is_some_and(|extension| extension == "rs" || extension == "bin") {
             found.push(path);
         }
     }

@@ -44,7 +44,7 @@ fn write_client(flags: &Client, description: &Description, place: &str) -> Resul
     if path.exists() {
         confirm_replacing(&path, &code, (label, &source), flags.yes)?;
     }
-    write(out, &file, &format!("{code}{label}{source}\n"))?;
+    write(out, &file, format!("{code}{label}{source}\n"))?;
 
     let (copy, is_copied) = (copy_in(out, language), matches!(library, Library::Copy));
     if is_copied {

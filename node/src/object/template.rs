@@ -30,20 +30,20 @@ const TYPESCRIPT: [(&str, &str); 5] = [
 ];
 
 /// Writes a file and the folders above it.
-pub(super) fn write(folder: &Path, name: &str, text: &str) -> Result<(), Failure> {
+pub(super) fn write(folder: &Path, name: &str, content: impl AsRef<[u8]>) -> Result<(), Failure> {
     let path = folder.join(name);
     let made = path.parent().map_or(Ok(()), std::fs::create_dir_all);
-    made.and_then(|()| std::fs::write(&path, text)).map_err(|error| Failure::file(&path, &error))
+    made.and_then(|()| std::fs::write(&path, content)).map_err(|error| Failure::file(&path, &error))
 }
 
 /// The files of the copy of a client library.
-pub(super) fn library_files(language: Language) -> Vec<(String, String)> {
+pub(super) fn library_files(language: Language) -> Vec<(String, Vec<u8>)> {
     let files = match language {
         Language::Typescript => &TYPESCRIPT[..],
         Language::Python => &PYTHON[..],
         Language::Rust => return smt_codegen::rust_library(),
     };
-    files.iter().map(|(path, text)| ((*path).to_owned(), (*text).to_owned())).collect()
+    files.iter().map(|(path, text)| ((*path).to_owned(), (*text).into())).collect()
 }
 
 /// The paths and texts of the files in a folder of `sdk`.

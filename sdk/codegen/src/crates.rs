@@ -6,25 +6,27 @@
 use toml::{Table, Value};
 
 /// The files by their path in the copy. `build.rs` lists them.
-const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/crates.rs"));
+const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/crates.rs"));
 
-const LICENCES: [(&str, &str); 2] = [
-    ("smt-client/LICENSE-APACHE", include_str!("../../../LICENSE-APACHE")),
-    ("smt-client/LICENSE-MIT", include_str!("../../../LICENSE-MIT")),
+const LICENCES: [(&str, &[u8]); 2] = [
+    ("smt-client/LICENSE-APACHE", include_bytes!("../../../LICENSE-APACHE")),
+    ("smt-client/LICENSE-MIT", include_bytes!("../../../LICENSE-MIT")),
 ];
 
 const WORKSPACE: &str = include_str!("../../../Cargo.toml");
 
-/// The copy lacks the libraries for its tests, and the workspace's list of known `cfg` names.
-const SETTINGS: &str = "[lib]\ntest = false\ndoctest = false\n\n[lints.rust]\nunexpected_cfgs = \"allow\"\n";
+/// The copy lacks the libraries for its tests.
+const SETTINGS: &str = "[lib]\ntest = false\ndoctest = false\n";
 
-/// The path and text of each file of the copy. All are in the folder `smt-client`.
+/// The path and content of each file of the copy. All are in the folder `smt-client`.
 #[must_use]
-pub fn rust_library() -> Vec<(String, String)> {
+pub fn rust_library() -> Vec<(String, Vec<u8>)> {
     let workspace = table(&parse(WORKSPACE), "workspace");
-    let copy = |&(path, text): &(&str, &str)| match path.strip_suffix("/Cargo.toml") {
-        Some(folder) => (path.to_owned(), standalone(&parse(text), &workspace, folder)),
-        None => (path.to_owned(), text.to_owned()),
+    let copy = |&(path, content): &(&str, &[u8])| match path.strip_suffix("/Cargo.toml") {
+        Some(folder) => {
+            (path.to_owned(), standalone(&parse(&String::from_utf8_lossy(content)), &workspace, folder).into_bytes())
+        }
+        None => (path.to_owned(), content.to_owned()),
     };
     FILES.iter().chain(&LICENCES).map(copy).collect()
 }
@@ -79,9 +81,22 @@ mod tests {
         let files = rust_library();
         let has = |path: String| files.iter().any(|(found, _)| *found == path);
         for (folder, text) in files.iter().filter_map(|(path, text)| Some((path.strip_suffix("/Cargo.toml")?, text))) {
+            let text = str::from_utf8(text).unwrap();
             assert!(has(format!("{folder}/src/lib.rs")) && !text.contains("workspace"), "{text}");
             for (name, _) in table(&parse(text), "dependencies").iter().filter(|(_, of)| of.get("path").is_some()) {
                 assert!(has(format!("smt-client/{name}/Cargo.toml")), "add {name} to build.rs");
+            }
+        }
+    }
+
+    #[test]
+    fn the_copy_has_every_file_that_its_sources_embed() {
+        let files = rust_library();
+        for (path, content) in &files {
+            let (folder, source) = (path.rsplit_once('/').unwrap().0, String::from_utf8_lossy(content));
+            for rest in ["include_bytes!(\"", "include_str!(\""].iter().flat_map(|call| source.split(call).skip(1)) {
+                let embedded = format!("{folder}/{}", rest.split('"').next().unwrap());
+                assert!(files.iter().any(|(found, _)| *found == embedded), "let build.rs copy {embedded}");
             }
         }
     }
