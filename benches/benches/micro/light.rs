@@ -1,4 +1,4 @@
-//! The light client's check of a proof, without the start of its program. `scripts/test proofs` checks files of running networks.
+//! The light client's check of a proof, without the start of its program. `scripts/test prover` checks files of running networks.
 
 use criterion::Criterion;
 use smt_verify::{ProofFile, VerifyingKey, top_circuit, verify_development, verify_under};

@@ -236,7 +236,11 @@ pub(crate) fn program(named: Option<&Path>) -> Result<PathBuf> {
 /// The module of an example program, in the build directory of `node`.
 pub(crate) fn example(node: &Path, name: &str) -> Result<PathBuf> {
     let module = node.ancestors().nth(2).context("where are the programs?")?.join(format!("programs/{name}.wasm"));
-    ensure!(module.exists(), "{} is missing: run scripts/test programs first", module.display());
+    ensure!(
+        module.exists(),
+        "{} is missing: start this benchmark with scripts/bench, which compiles it",
+        module.display()
+    );
     Ok(module)
 }
 

@@ -1,6 +1,6 @@
 //! The core without sockets, disks and threads: three replicas, one payment, each message as it arrives.
 //!
-//! `cargo run --release --example one_payment -p smt-sim`
+//! `cargo run --example one_payment`
 //!
 //! `docs/internals/protocol.md` explains the messages: section 3.1 the payment, section 4 the cut that follows.
 

@@ -14,23 +14,30 @@ use std::time::Duration;
 const LONG: Duration = Duration::from_secs(120);
 
 #[test]
+fn no_input_of_the_corpus_breaks_a_decoder() {
+    fuzz_decoders(LONG, false);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
 fn no_input_breaks_a_decoder() {
-    fuzz_decoders(LONG);
+    fuzz_decoders(LONG, true);
 }
 
 #[test]
 #[ignore = "asserts a time: scripts/test release"]
 fn timed_no_input_stalls_a_decoder() {
-    fuzz_decoders(TIME_MAX);
+    fuzz_decoders(TIME_MAX, true);
 }
 
-fn fuzz_decoders(time_max: Duration) {
+fn fuzz_decoders(time_max: Duration, with_mutations: bool) {
     let mut broken = Vec::new();
     for target in TARGETS {
         let outcome = Session::new(target, corpus::read(target.name), 7, time_max).and_then(|mut session| {
             // A corpus that nothing is taken of tests the first line of a decoder alone.
             assert!(session.tally.taken > 0, "{}: nothing is taken", target.name);
-            (0..target.short).try_for_each(|_| session.step()).map(|()| session)
+            let steps = if with_mutations { target.short } else { 0 };
+            (0..steps).try_for_each(|_| session.step()).map(|()| session)
         });
         match outcome {
             Ok(session) => println!("{:<16} {:?}, {} answers", target.name, session.tally, session.answers()),

@@ -138,7 +138,10 @@ fn a_node_still_starts_its_prover_after_an_upgrade_has_replaced_the_program() {
     // The node runs from the deleted file.
     fs::remove_file(&link).unwrap();
     symlink(format!("/proc/{}/fd/{}", std::process::id(), old.as_raw_fd()), &link).unwrap();
-    await_prover(&Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --json"), None).unwrap(), CIRCUITS);
+    await_prover(
+        &Process::spawn("dev", machine.command("dev --shards 1 --rpc-port 0 --json"), None).unwrap(),
+        CIRCUITS,
+    );
 }
 
 /// A real proof takes minutes, so we recognise the prover by its refusal of another circuit.

@@ -65,8 +65,8 @@ fn cuts_go_on_without_a_replica_of_each_shard_and_without_a_shard() {
 }
 
 #[test]
-#[ignore = "slow: scripts/test networks"]
-fn every_node_shows_every_triangle() {
+#[ignore = "needs optimised code: scripts/test release"]
+fn large_network_shows_every_triangle_at_every_node() {
     let _turn = turn();
     let mut process = Process::start(&["--rpc-port", "0", "--shards", "9", "--epoch-ms", "2000"], |_| {});
     let line = process.ready();

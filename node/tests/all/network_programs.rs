@@ -1,4 +1,4 @@
-//! Programs in a network of replicas. `scripts/test programs` compiles them.
+//! Programs in a network of replicas.
 
 use crate::support::net::{Caller, Endpoint, LONG, Local, PROGRAM, Rng, cbor, eventually, from_cbor, seed};
 use crate::support::socket::Socket;

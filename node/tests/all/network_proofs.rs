@@ -117,8 +117,8 @@ fn is_proven(shards: u16, replicas: u8, epoch_ms: u32) -> (Local, Prover, Vec<Sn
 }
 
 #[test]
-#[ignore = "slow: scripts/test networks"]
-fn twenty_seven_shards_are_proven() {
+#[ignore = "needs optimised code: scripts/test release"]
+fn large_network_of_27_shards_is_proven() {
     // Shorter epochs of 81 replicas overload two busy cores.
     is_proven(27, 3, 16_000);
 }
@@ -130,14 +130,14 @@ fn one_shard_is_proven() {
 }
 
 #[test]
-#[ignore = "slow: scripts/test networks"]
-fn shards_of_nine_replicas_are_proven() {
+#[ignore = "needs optimised code: scripts/test release"]
+fn large_network_with_committees_of_nine_is_proven() {
     is_proven(3, 9, 1500);
 }
 
 #[test]
-#[ignore = "slow: scripts/test networks"]
-fn nine_shards_are_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what_it_knows() {
+#[ignore = "needs optimised code: scripts/test release"]
+fn large_network_of_nine_shards_is_proven_and_a_node_refuses_what_contradicts_or_rolls_back_what_it_knows() {
     let (mut local, prover, old) = is_proven(9, 3, 1000);
     let net = local.net.clone();
     let first = &net.endpoints[0];

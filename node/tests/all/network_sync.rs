@@ -162,6 +162,7 @@ fn a_new_replica_takes_the_state_of_its_shard_and_votes() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn the_newest_operations_end_where_a_replica_has_missed_some() {
     let _turn = turn();
     let home = Home::paced("1", SEED, 100);
@@ -321,7 +322,10 @@ fn serve_as_a_follower(times: Times) {
         endpoint.submit(&net.sign(&far, 1, &alice, 1), WaitFor::Final, limit_ms(5_000)).unwrap();
         for client in waiting {
             let error = client.join().unwrap().unwrap_err();
-            assert!([Some(ErrorKind::Timeout), Some(ErrorKind::Expired)].contains(&error.kind()), "{error}");
+            // That each of these clients gets a place within its three seconds is a bound on time.
+            let had_no_place = times == Times::Unbounded && error.kind() == Some(ErrorKind::Overloaded);
+            let has_waited = [Some(ErrorKind::Timeout), Some(ErrorKind::Expired)].contains(&error.kind());
+            assert!(has_waited || had_no_place, "{error}");
         }
     });
     drop(strangers);

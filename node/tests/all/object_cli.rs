@@ -1,4 +1,4 @@
-//! `smt-node object` with hostile texts, lying endpoints and changes that would lose data. `scripts/test programs` compiles the programs.
+//! `smt-node object` with hostile texts, lying endpoints and changes that would lose data.
 
 use crate::network_programs::module;
 use crate::support::net::{Local, PROGRAM};

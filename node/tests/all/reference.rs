@@ -13,10 +13,7 @@ fn the_generated_pages_are_current() {
     let mut pages: Vec<_> = fs::read_dir(&fresh).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     assert!(pages.len() > 3, "{pages:?}");
     pages.retain(|name| fs::read(book.join(name)).ok() != fs::read(fresh.path().join(name)).ok());
-    assert!(
-        pages.is_empty(),
-        "{pages:?} are out of date: run `cargo run --release --bin smt-node -- reference docs/reference`"
-    );
+    assert!(pages.is_empty(), "{pages:?} are out of date: run `cargo run -- reference docs/reference`");
 }
 
 #[test]

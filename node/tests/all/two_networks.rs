@@ -122,8 +122,8 @@ fn a_state_directory_belongs_to_one_process_and_one_shape() {
 }
 
 #[test]
-#[ignore = "slow: scripts/test networks"]
-fn larger_shapes_take_payments_and_fold_one_cut() {
+#[ignore = "needs optimised code: scripts/test release"]
+fn large_network_of_each_shape_takes_payments_and_folds_one_cut() {
     let _turn = turn();
     // The first has 81 replicas, each of which checks 27 headers an epoch.
     for (shards, replicas, epoch_ms) in [("27", "3", "6000"), ("1", "9", "1000"), ("3", "9", "1000")] {

@@ -1,6 +1,6 @@
 //! Long random lives of tries against a model: every layout, every root depth, versions that come and go.
 //!
-//! `SEED=<n> CASES=<n> cargo test --release -p smt-trie --test all torture` draws other lives, or one again.
+//! `SEED=<n> CASES=<n> cargo test -p smt-trie --test all torture` draws other lives, or one again.
 
 use crate::{chunks, oracle};
 
@@ -28,7 +28,7 @@ fn tries_live_as_their_models_do() {
     let pool = rayon::ThreadPoolBuilder::new().num_threads(3).build().unwrap();
     for seed in first..first + cases {
         if let Err(panic) = catch_unwind(AssertUnwindSafe(|| pool.install(|| Life::new(seed).run()))) {
-            eprintln!("again: SEED={seed} CASES=1 cargo test --release -p smt-trie --test all torture");
+            eprintln!("again: SEED={seed} CASES=1 cargo test -p smt-trie --test all torture");
             resume_unwind(panic);
         }
     }

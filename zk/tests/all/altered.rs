@@ -178,6 +178,7 @@ fn number(name: &str, default: u64) -> u64 {
 
 /// Two thousand, in some seconds.
 #[test]
+#[ignore = "for scripts/test constraints --altered"]
 fn altered_witnesses_are_refused() {
     let sources: [(_, _, &dyn Source); 3] = [
         ("g1-points-2", 1200, &Points),

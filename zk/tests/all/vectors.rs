@@ -1,7 +1,7 @@
 //! `circuits/vectors/native.json`: inputs of the circuits and what the native code says about them. Here the file is held
 //! against the native code, in `scripts/test constraints` against the compiled circuits; so the two agree.
 //!
-//! To write it anew: `SMT_WRITE_VECTORS=1 cargo test --release -p smt-zk`. Then the circuits are about other values.
+//! To write it anew: `SMT_WRITE_VECTORS=1 cargo test -p smt-zk`. Then the circuits are about other values.
 
 use crate::common::Keys;
 use serde_json::{Value, json};

@@ -5,7 +5,7 @@
 //! A row is accepted, or says how many rows of the circuit it violates, with everything computed from what was altered;
 //! the altered inputs are then written as changes of the accepted row named `base`.
 //!
-//! To write it anew: `SMT_WRITE_VECTORS=1 cargo test --release -p smt-zk`.
+//! To write it anew: `SMT_WRITE_VECTORS=1 cargo test -p smt-zk`.
 
 mod comb;
 mod machinery;

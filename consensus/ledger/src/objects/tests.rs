@@ -1,4 +1,4 @@
-//! Programs as they run in a shard. `scripts/test programs` compiles the modules.
+//! Programs as they run in a shard.
 
 #![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
 
@@ -21,8 +21,8 @@ use ciborium::Value;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use smt_consensus::ports::Ran;
-use smt_types::crypto::SecretKey;
 use smt_fixtures::module;
+use smt_types::crypto::SecretKey;
 use smt_types::log::{Entry, EntryHeader, Item, SignedEntryHeader, ordinal};
 use smt_types::operation::{CALL_US, Cause, Failure, Outcome};
 use smt_types::{

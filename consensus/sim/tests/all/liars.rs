@@ -4,6 +4,7 @@
 use smt_sim::{Options, Verdict, simulate, sweep};
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn nine_replicas_bear_their_liars() {
     for (liars, seeds) in [(2, 8), (3, 3), (4, 3)] {
         let options = Options { liars, ..Options::default() };

@@ -11,6 +11,7 @@ use smt_types::{Digest, Epoch, LogHead, LogPoint, ReplicaIndex, Signature};
 use std::collections::BTreeMap;
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn the_log_holds_under_every_short_schedule() {
     let three = [Bounds::new(None, 2, 1, 1), Bounds::new(None, 1, 2, 1)];
     // Of four, the sequencer lies, or its successor.

@@ -1,7 +1,7 @@
 //! Every planted bug is caught: by some seed, or, where few seeds come near it, by some short schedule around a contested slot.
 
 use crate::closings;
-use smt_consensus::planted::{Bug, plant};
+use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_ledger::objects::built_in;
 use smt_sim::callers::{COUNT, add};
 use smt_sim::faults::{Faults, Outage};
@@ -25,6 +25,14 @@ const SCHEDULES: u64 = 2_000;
 /// Seeds in which some replicas never come back that a bug of progress may take.
 const SURVIVORS: u64 = 2_000;
 
+/// Whether this build lacks the bugs, in which case the test is reported as skipped.
+fn are_left_out() -> bool {
+    if !ARE_BUILT_IN {
+        println!("SKIPPED: a release build contains no planted bugs");
+    }
+    !ARE_BUILT_IN
+}
+
 /// The first sequencer is dead. One of the others knows it, and the third has to believe it soon, or the next cut keeps the dead one.
 fn late_hand_over() -> Option<String> {
     let mut lab = Lab::new(0);
@@ -47,6 +55,26 @@ fn a_dead_sequencer_is_replaced_by_the_next_cut() {
     assert_eq!(late_hand_over(), None);
 }
 
+/// The seeds below `end`, beginning with the one that is known to catch this bug. If a change of the simulator makes that seed miss it, the
+/// search goes on and only takes longer; `scripts/sim --planted` then prints the new seed.
+fn seeds(bug: Bug, end: u64) -> impl Iterator<Item = u64> {
+    let known = match bug {
+        Bug::IgnoreOperationSeq | Bug::CountDroppedEntries => 1,
+        Bug::SignWithWrongClock => 2,
+        Bug::JoinUncheckedStamp => 3,
+        Bug::NegativeIntermediates => 4,
+        Bug::IgnoreLock => 5,
+        Bug::IgnorePrepared | Bug::MovingClockLimit => 17,
+        Bug::PrepareWithoutProof => 35,
+        Bug::FirstQuorumDecides => 60,
+        Bug::AskOneOnly => 87,
+        Bug::LongBackOff => 179,
+        Bug::StormOfCuts => 398,
+        _ => 0,
+    };
+    std::iter::once(known).chain((0..end).filter(move |seed| *seed != known))
+}
+
 fn caught(bug: Bug) -> Option<String> {
     if bug == Bug::FollowSlowly {
         return late_hand_over();
@@ -57,7 +85,8 @@ fn caught(bug: Bug) -> Option<String> {
         return Some(format!("hierarchy, {name}, round {round}: a false root"));
     }
     if bug == Bug::AskOneOnly {
-        return (0..SURVIVORS).find_map(|seed| Some(format!("survivors {seed}: {}", survivors::run(seed).err()?)));
+        return seeds(bug, SURVIVORS)
+            .find_map(|seed| Some(format!("survivors {seed}: {}", survivors::run(seed).err()?)));
     }
     let is_unlock = matches!(bug, Bug::VoidUnlisted | Bug::VoidCertified | Bug::IgnoreFreeze);
     let schedules = if is_unlock { SCHEDULES } else { 0 };
@@ -66,7 +95,7 @@ fn caught(bug: Bug) -> Option<String> {
         Some(format!("schedule {schedule:?}: {name}: {what}"))
     });
     schedule.or_else(|| {
-        (0..SEEDS).find_map(|seed| match simulate(seed, Options::default()).verdict {
+        seeds(bug, SEEDS).find_map(|seed| match simulate(seed, Options::default()).verdict {
             Verdict::Failed(name, what) => Some(format!("seed {seed}: {name}: {what}")),
             _ => None,
         })
@@ -75,6 +104,9 @@ fn caught(bug: Bug) -> Option<String> {
 
 #[test]
 fn every_planted_bug_is_caught() {
+    if are_left_out() {
+        return;
+    }
     let next = AtomicUsize::new(0);
     let missed = Mutex::new(Vec::new());
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
@@ -115,11 +147,14 @@ fn is_promising(bug: Bug, faults: &Faults) -> bool {
 
 #[test]
 fn seeds_catch_every_planted_bug_of_progress() {
+    if are_left_out() {
+        return;
+    }
     for bug in Bug::PROGRESS {
         let needs_liars =
             [Bug::JoinUncheckedStamp, Bug::MovingClockLimit, Bug::FirstQuorumDecides, Bug::PrepareWithoutProof];
         let options = Options { liars: if needs_liars.contains(&bug) { 2 } else { 0 }, ..Options::default() };
-        let mut promising = (0..2_000).filter(|seed| is_promising(bug, World::new(*seed, options).faults()));
+        let mut promising = seeds(bug, 2_000).filter(|seed| is_promising(bug, World::new(*seed, options).faults()));
         plant(Some(bug));
         let caught = promising.find_map(|seed| match simulate(seed, options).verdict {
             Verdict::Failed(name, what) => Some((seed, name, what)),
@@ -135,6 +170,9 @@ fn seeds_catch_every_planted_bug_of_progress() {
 
 #[test]
 fn every_planted_bug_of_the_log_is_caught() {
+    if are_left_out() {
+        return;
+    }
     for bug in Bug::LOG {
         plant(Some(bug));
         let liar = matches!(bug, Bug::AnswerAtFixed | Bug::ForgetPrepareVotes).then_some(0);
@@ -147,6 +185,9 @@ fn every_planted_bug_of_the_log_is_caught() {
 
 #[test]
 fn every_planted_bug_of_a_closing_cut_is_caught() {
+    if are_left_out() {
+        return;
+    }
     let mut missed = Vec::new();
     for bug in Bug::SEATS {
         plant(Some(bug));

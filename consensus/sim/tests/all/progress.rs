@@ -64,6 +64,7 @@ fn assert_works(lab: &mut Lab, gateways: &[usize]) {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_quorum_that_is_up_goes_on() {
     let failed = survivors::sweep(0..1_200, |seed, what| println!("smt-sim survivors {seed}: {what}"));
     assert_eq!(failed, 0);
@@ -181,6 +182,7 @@ fn a_false_credit_keeps_no_true_one_from_arriving() {
 
 /// A million credits come up under one header, in a hundred messages. No cut consumes them all at once.
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_million_credits_arrive() {
     const CREDITS: u64 = (1 << 20) + 1;
     let mut lab = Lab::new(1);
@@ -249,6 +251,7 @@ fn a_report_that_lists_old_payments_is_left_out() {
 
 /// A thousand payers sign a number twice. All reports that say so still fit one proposal.
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn many_contested_slots_make_no_proposal_too_long() {
     let mut lab = Lab::with(0, 27);
     let shard = lab.places[0].id.shard;

@@ -1,28 +1,41 @@
 //! Seeds of 30 simulated seconds, and equal seeds twice.
 
+use smt_sim::run::Totals;
 use smt_sim::{Options, Verdict, simulate, sweep};
 
 #[test]
+fn ten_seeds_pass() {
+    sweep_from_zero(10);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
 fn fifty_seeds_pass() {
     seeds_pass(50);
 }
 
 #[test]
-#[ignore = "slow: scripts/test networks"]
+#[ignore = "takes many minutes: scripts/sim --long"]
 fn two_hundred_seeds_pass() {
     seeds_pass(200);
 }
 
-fn seeds_pass(count: u64) {
+fn sweep_from_zero(count: u64) -> Totals {
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
     let totals = sweep(0, count, Options::default(), threads, 3, |_, _| {});
     for (seed, name, what) in &totals.failed {
         println!("seed {seed}: {name}: {what}");
-        println!("  again: cargo run --release -p smt-sim -- --seed {seed} --trace");
+        println!("  again: scripts/sim --seed {seed}");
     }
     println!("{totals:?}");
     assert!(totals.failed.is_empty(), "{} seeds failed", totals.failed.len());
     assert_eq!(totals.passed, count);
+    totals
+}
+
+/// So many seeds also have to reach the rare events.
+fn seeds_pass(count: u64) {
+    let totals = sweep_from_zero(count);
     assert!(totals.delivered > 25 * count, "objects get payments and messages: {}", totals.delivered);
     assert!(totals.overflowed > count, "cuts return what finds no room: {}", totals.overflowed);
     let (seats, rules) = totals.changes;
@@ -32,12 +45,20 @@ fn seeds_pass(count: u64) {
 
 #[test]
 fn one_seed_twice_gives_the_same_effects() {
-    for seed in [1, 2, 7] {
-        let digested = Options { digest: true, ..Options::default() };
-        let (a, b) = (simulate(seed, digested), simulate(seed, Options { trace: true, ..digested }));
-        assert!(a.digest.is_some() && a.digest == b.digest, "seed {seed}");
-        assert_eq!(a.verdict, b.verdict, "seed {seed}");
-    }
+    run_twice(1);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn further_seeds_twice_give_the_same_effects() {
+    [2, 7].into_iter().for_each(run_twice);
+}
+
+fn run_twice(seed: u64) {
+    let digested = Options { digest: true, ..Options::default() };
+    let (a, b) = (simulate(seed, digested), simulate(seed, Options { trace: true, ..digested }));
+    assert!(a.digest.is_some() && a.digest == b.digest, "seed {seed}");
+    assert_eq!(a.verdict, b.verdict, "seed {seed}");
 }
 
 /// Seeds that once failed: a restarted gateway stamped a batch below its newest one, which had been forgotten without a cut

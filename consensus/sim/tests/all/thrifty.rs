@@ -232,12 +232,13 @@ fn search(stride: usize) {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn schedules_of_one_batch_end_well() {
     search(23);
 }
 
 #[test]
-#[ignore = "slow: scripts/test networks"]
+#[ignore = "takes many minutes: scripts/sim --long"]
 fn every_schedule_of_one_batch_ends_well() {
     search(1);
 }

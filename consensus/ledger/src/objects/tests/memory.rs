@@ -14,7 +14,7 @@ fn alone(test: impl FnOnce()) {
         return test();
     }
     let mut again = std::process::Command::new(std::env::current_exe().unwrap());
-    again.args([std::thread::current().name().unwrap(), "--exact", "--nocapture"]);
+    again.args([std::thread::current().name().unwrap(), "--exact", "--include-ignored", "--nocapture"]);
     again.envs([
         ("SMT_TEST_ALONE", "1"),
         ("MIMALLOC_PURGE_DELAY", "0"),
@@ -50,6 +50,7 @@ fn an_account_takes_225_bytes() {
 
 /// A program appends to a list, with keys of 8 bytes and values of 16. The live state is always ahead of the cuts.
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn an_entry_of_24_bytes_takes_266() {
     alone(|| {
         let write = "(i32.store8 (i32.const 7) (local.get $i)) (call $write (i32.const 0) (i32.const 8) (i32.const 0) (i32.const 16))";
