@@ -87,7 +87,7 @@ async function scriptWith(filter: RegExp, change: (source: string) => string): P
 
 test("the same trials find the faults of a page that believes the node", options, () => browse(async (browser) => {
   const believe = (source: string) => source
-    .replace("receipt ? verifiedTerms(receipt) :", "receipt ? { ...verifiedTerms(receipt), memo: reported?.payment.memo } :")
+    .replace("receipt ? verifiedTerms(receipt) :", "receipt ? { ...verifiedTerms(receipt), ...(reported && { memo: reported.payment.memo }) } :")
     .replace("need(paid.id === id,", "need(true,");
   const setting = { ...net.honest, script: await scriptWith(/(payment\.tsx|signed\.ts)$/, believe), methods: /Transaction|Receipt/ };
   const { faults } = await sweep(browser, { ...setting, views: [paymentView()], others: [net.other.payment] });

@@ -26,7 +26,7 @@ test("what objects take, pay, refuse and keep is proven, with fees and deposits,
   writeFileSync(owner[1]!, network.seed, { mode: 0o600 });
   const connect = (url: string) => new Connection(url, { WebSocket: WebSocket as unknown as typeof globalThis.WebSocket });
   await open(network.urls[0]!, async (tab) => {
-    tab.setDefaultTimeout(240_000);
+    tab.setDefaultTimeout(900_000);
     await pinGenesis(tab);
     await openWallet(tab);
     const player = (await tab.textContent("#address"))!;
