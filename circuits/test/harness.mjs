@@ -221,10 +221,10 @@ export async function run() {
     try {
       await body();
       passed++;
-      console.log(`ok      ${name} (${Date.now() - start} ms)`);
+      console.log(`test ${name} ... ok (${Math.round((Date.now() - start) / 1000)} s)`);
     } catch (error) {
       failed++;
-      console.log(`FAILED  ${name}: ${error.stack}`);
+      console.log(`test ${name} ... FAILED, ${error.stack}`);
       if (isPlanted) break;
     }
   }

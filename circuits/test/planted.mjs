@@ -173,7 +173,7 @@ for (const { file, template, line, from, to, text } of plants()) {
     check(/[1-9]\d* passed, 0 failed/.test(output), `without a fault the tests of ${template} fail\n${output}`);
     sound.add(template);
   }
-  const failed = /^FAILED +(.{1,160})/m.exec(outcome(template, file, text));
+  const failed = /^test (.* FAILED, .{0,100})/m.exec(outcome(template, file, text));
   if (failed) seen++;
   else missed++;
   console.log(failed ? `seen    ${where}\n        by ${failed[1]}` : `MISSED  ${where}`);

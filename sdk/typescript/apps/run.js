@@ -40,6 +40,6 @@ if (names === ALL) run("node_modules/.bin/tsc", "--project", "apps");
 bundle(["apps/payer.ts", ...names.map((name) => `apps/${name}.test.ts`)], "out/apps", { platform: "node", packages: "external" });
 
 const flags = values.full ? ["--test-concurrency=1", "--test-timeout=1800000"] : ["--test-concurrency=2", "--test-timeout=300000"];
-const tests = ["--test", "--test-reporter=spec", "--test-force-exit", ...flags, ...names.map((name) => `out/apps/${name}.test.js`)];
+const tests = ["--test", "--test-force-exit", ...flags, ...names.map((name) => `out/apps/${name}.test.js`)];
 const runner = start(tests, { env: { ...process.env, APPS_FULL: values.full ? "1" : "" }, stdio: "inherit" }, process.execPath);
 process.exit((await once(runner, "exit"))[0] ?? 1);

@@ -20,7 +20,7 @@ from .home import HERE, Home
 PASSING = {"old", "text", "warning"}
 
 
-class Release(unittest.TestCase):
+class Release:
     """An unpacked archive whose networks are running again. Its tests share them, and run in the order of their names."""
 
     archive = None
@@ -175,7 +175,7 @@ class Release(unittest.TestCase):
                     self.assertRaisesRegex(Failed, "version 99", clients.use, self.home, self.facts, language, "old")
 
 
-def load_tests(loader, _tests, _pattern):
-    releases = [type(archive.name, (Release,), {"archive": archive}) for archive in sorted(HERE.glob("*.tar.xz"))]
-    assert releases, "there is no archive"
-    return unittest.TestSuite(map(loader.loadTestsFromTestCase, releases))
+ARCHIVES = sorted(HERE.glob("*.tar.xz"))
+assert ARCHIVES, "there is no archive"
+# The test runner finds one class for each archive.
+globals().update({archive.name: type(archive.name, (Release, unittest.TestCase), {"archive": archive}) for archive in ARCHIVES})

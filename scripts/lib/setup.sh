@@ -1,0 +1,235 @@
+# shellcheck shell=bash disable=SC2154
+# Finds and installs what a script needs. common.sh sources this file.
+#
+# A script names all its needs at its start, so that a user learns in the first second what the machine lacks:
+#
+#   rust        cargo. Sets `out` to its target folder
+#   build       all that compiling the node takes: Rust, compilers for C and C++, and RocksDB
+#   nextest     the runner of Rust's tests
+#   wasm        Rust's standard library for WebAssembly
+#   python      Python 3.11 with the client's libraries and pytest. Sets CLIENT_PYTHON and PYTHONPATH
+#   node        Node 20 and npm
+#   chromium    a browser
+#   linter      shellcheck, for the shell scripts
+
+# The needs that no package of this system meets, each with advice for the user.
+declare -A unavailable=()
+# The needs that have been met already.
+declare -A provided=()
+
+# need WHAT…: provides all of these, or ends the script.
+need() {
+  local what
+  provide "$@"
+  for what in "$@"; do [[ -z "${unavailable[$what]:-}" ]] || die "${unavailable[$what]}"; done
+}
+
+# provide WHAT…: provides all that can be had, and lists the rest in `unavailable`. If a system package is missing and the user is not
+# root, it prints one command that installs them all, and ends the script.
+provide() {
+  local what wanted=" " packages=()
+  for what in "$@"; do [[ -n "${provided[$what]:-}" ]] || wanted+="$what "; done
+
+  if wants build; then
+    { has cc && has c++; } || packages+=(build-essential)
+    has_libclang || packages+=(clang)
+  fi
+  if wants build python && ! has python3; then packages+=(python3); fi
+  if wants python && ! python3 -c 'import ensurepip' 2>/dev/null; then packages+=(python3-venv); fi
+  if wants chromium && ! has chromium && ! has chromium-browser && ! has google-chrome; then packages+=(chromium); fi
+  if wants linter && ! has shellcheck; then packages+=(shellcheck); fi
+  if wants node && ! has_node && ! has micromamba && apt_has_node; then packages+=(nodejs npm); fi
+  install_packages "${packages[@]}"
+
+  # All of these keep files in the target folder.
+  if wants rust build nextest wasm python node; then find_rust; fi
+  if wants node; then provide_node; fi
+  if wants python; then provide_python; fi
+  if wants nextest; then provide_nextest; fi
+  if wants wasm; then provide_wasm; fi
+  if wants build; then "$root/scripts/lib/rocksdb"; fi
+  for what in "$@"; do provided[$what]=yes; done
+}
+
+# wants WHAT…: whether the running `provide` has to meet any of these needs.
+wants() {
+  local what
+  for what in "$@"; do [[ "$wanted" != *" $what "* ]] || return 0; done
+  return 1
+}
+
+has() { command -v "$1" >/dev/null; }
+
+# --- system packages ----------------------------------------------------------------------------------------------
+
+# install_packages PACKAGE…: installs them as root, and otherwise ends the script with the command that does.
+install_packages() {
+  (($# > 0)) || return 0
+  has apt-get || die "this machine lacks what Debian calls $*; install that with your package manager, and start again"
+  if ((EUID != 0)); then
+    say "This machine lacks some packages. Install them with this command, and start again:"
+    say "  sudo apt-get update && sudo apt-get install -y --no-install-recommends $*"
+    exit 1
+  fi
+  say "Installing with apt-get: $*"
+  { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$@"; } </dev/null >&2 ||
+    die "apt-get has failed; see above"
+}
+
+# need_tools COMMAND[:PACKAGE]…: provides each command. Its Debian package has the same name, unless one is given.
+need_tools() {
+  local tool packages=()
+  for tool in "$@"; do has "${tool%:*}" || packages+=("${tool#*:}"); done
+  install_packages "${packages[@]}"
+}
+
+# apt_download FOLDER PACKAGE…: downloads the packages and their dependencies, except those that are installed. Needs no root.
+apt_download() {
+  mkdir -p "$1/partial"
+  ((EUID != 0)) || apt-get update -q </dev/null
+  apt-get install -q -y --download-only --no-install-recommends -o Debug::NoLocking=1 -o APT::Sandbox::User=root \
+    -o Dir::Cache::archives="$1" "${@:2}" </dev/null
+}
+
+# libclang, and the compiler's own headers beside it: bindgen needs both to read RocksDB's C header.
+has_libclang() {
+  if [[ -n "${LIBCLANG_PATH:-}" ]]; then return 0; fi
+  local library header
+  library=$(compgen -G '/usr/lib/llvm-*/lib/libclang[.-][s0-9]*' || compgen -G '/usr/lib*/libclang[.-][s0-9]*' ||
+    compgen -G '/usr/lib/*-linux-gnu*/libclang[.-][s0-9]*' || true)
+  header=$(compgen -G '/usr/lib/llvm-*/lib/clang/*/include/stddef.h' || compgen -G '/usr/lib*/clang/*/include/stddef.h' || true)
+  [[ -n "$library" && -n "$header" ]]
+}
+
+# --- languages ----------------------------------------------------------------------------------------------------
+
+# The toolchain is named in rust-toolchain.toml, and rustup fetches it on first use.
+find_rust() {
+  [[ -z "${provided[rust]:-}" ]] || return 0
+  has cargo || PATH=${CARGO_HOME:-$HOME/.cargo}/bin:$PATH
+  has cargo || die "there is no cargo; install Rust first: https://rustup.rs"
+  local metadata
+  metadata=$(cd "$root" && cargo metadata --locked --no-deps --format-version 1) ||
+    die "cargo does not start; 'rustup toolchain install' in $root fetches the toolchain that rust-toolchain.toml names"
+  out=${metadata##*\"target_directory\":\"}
+  out=${out%%\"*}
+  mkdir -p "$out"
+  # The tools that we install ourselves stay inside the target folder.
+  export CARGO_TARGET_DIR=$out PATH=$out/tools/bin:$out/tools/node/bin:$PATH
+  provided[rust]=yes
+}
+
+provide_nextest() {
+  if cargo nextest --version >/dev/null 2>&1; then return 0; fi
+  say "Compiling cargo-nextest into $out/tools, once. That takes some minutes; https://nexte.st has prebuilt ones."
+  CARGO_TARGET_DIR=$out/tools/build cargo install --locked --debug --config profile.dev.debug=0 --root "$out/tools" \
+    --version 0.9.143 cargo-nextest </dev/null >&2
+  rm -rf "$out/tools/build"
+}
+
+has_node() { has npm && node -e 'process.exit(process.versions.node.split(".")[0] < 20 ? 1 : 0)'; }
+
+# Whether the system's own Node is new enough. That of Debian 12 is not.
+apt_has_node() { [[ "$(apt-cache policy nodejs 2>/dev/null)" =~ Candidate:\ ([0-9]+)\. ]] && ((BASH_REMATCH[1] >= 20)); }
+
+provide_node() {
+  if ! has_node && has micromamba; then conda_install "$out/tools/node" nodejs=20 || true; fi
+  hash -r
+  has_node || unavailable[node]="there is no Node 20 or newer with npm; https://nodejs.org has it"
+}
+
+# conda_install FOLDER PACKAGE: installs a package of conda-forge and its libraries, for which no root is needed.
+conda_install() {
+  say "Installing $2 from conda-forge into $1"
+  micromamba create --yes --quiet --prefix "$1" --override-channels --channel conda-forge "$2" </dev/null >&2
+}
+
+provide_python() {
+  if ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))'; then
+    unavailable[python]="there is no Python 3.11 or newer"
+    return 0
+  fi
+  local venv=$out/venv requirements
+  requirements=$(cat "$root/sdk/python/smt_client/requirements.txt" && echo 'pytest>=9,<10')
+  if [[ ! -x "$venv/bin/python" || "$(cat "$venv/requirements.txt" 2>/dev/null)" != "$requirements" ]]; then
+    say "Installing Python's libraries into $venv"
+    python3 -m venv --clear "$venv"
+    "$venv/bin/python" -m pip install --quiet --disable-pip-version-check -r <(echo "$requirements") </dev/null >&2 ||
+      die "pip cannot install Python's libraries; see above"
+    echo "$requirements" >"$venv/requirements.txt"
+  fi
+  export CLIENT_PYTHON=$venv/bin/python PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=$root/sdk/python:$root/node/tests
+}
+
+# --- WebAssembly --------------------------------------------------------------------------------------------------
+
+wasm=wasm32-unknown-unknown
+
+# Whether the compiler has the standard library for WebAssembly.
+has_wasm() {
+  local sysroot
+  sysroot=$(cd "$root" && "${RUSTC:-rustc}" --print sysroot)
+  compgen -G "$sysroot/lib/rustlib/$wasm/lib/libstd-*.rlib" >/dev/null
+}
+
+# Makes sure that cargo can build for WebAssembly. Where rustup cannot fetch the standard library for it, this takes the compiler from
+# Debian's packages, compiles the library once, and names that compiler in RUSTC.
+provide_wasm() {
+  if has_wasm; then return 0; fi
+  local own=$out/wasm-toolchain
+  if [[ ! -x "$own/rustc" ]]; then
+    if has rustup && (cd "$root" && rustup target add "$wasm") >&2; then return 0; fi
+    has apt-get || die "no standard library for $wasm; 'rustup target add $wasm' fetches it where rustup has network"
+    say "'rustup target add $wasm' has failed. If you can mend that, you need not wait for what follows."
+    say "Preparing a compiler for WebAssembly from Debian's packages in $own, once; about two minutes:"
+    mkdir -p "$own"
+    # Another script may be at it.
+    (
+      flock 9
+      wasm_toolchain "$own"
+    ) 9>"$own.lock" >&2
+  fi
+  export RUSTC="$own/rustc"
+}
+
+# wasm_toolchain FOLDER: Debian's newest Rust, unpacked and not installed, and its standard library for WebAssembly. The file
+# FOLDER/rustc is written last: without it, the next start begins anew.
+wasm_toolchain() {
+  local own=$1 work=$1/work package
+  [[ ! -x "$own/rustc" ]] || return 0
+  rm -rf "${own:?}"/*
+  mkdir -p "$work/src"
+
+  apt_download "$work/packages" rustc-web rust-web-src lld-22
+  for package in "$work"/packages/*.deb; do
+    # Of the sources, the standard library alone.
+    dpkg-deb --fsys-tarfile "$package" | tar -x -C "$own" --no-wildcards-match-slash --exclude='./usr/share' --exclude='./usr/src/*/[!l]*'
+  done
+  local tools sources
+  tools=$(echo "$own"/usr/lib/rustlib/*-linux-gnu)
+  sources=$own/usr/lib/rustlib/src/rust
+  mkdir -p "$tools/bin"
+  ln -s ../../../../bin/lld-22 "$tools/bin/rust-lld"
+  cat >"$own/rustc-new" <<'END'
+#!/bin/sh
+# Written by scripts/lib/setup.sh: a Rust compiler that also compiles for WebAssembly.
+here=$(dirname "$0")
+LD_LIBRARY_PATH=$(echo "$here"/usr/lib/*-linux-gnu)${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH} exec "$here/usr/bin/rustc" "$@"
+END
+  chmod +x "$own/rustc-new"
+
+  # Cargo compiles the library as part of an empty program.
+  echo '#![no_std]' >"$work/src/lib.rs"
+  printf '[package]\nname = "empty"\nedition = "2024"\n[workspace]\n' >"$work/Cargo.toml"
+  (
+    cd "$work" || exit
+    unset CARGO_ENCODED_RUSTFLAGS CARGO_BUILD_TARGET
+    RUSTC=$own/rustc-new RUSTC_BOOTSTRAP=1 CARGO_TARGET_DIR=$work/target \
+      RUSTFLAGS="-Cembed-bitcode=yes --remap-path-prefix=$sources=/rustc --remap-path-prefix=${CARGO_HOME:-$HOME/.cargo}=/cargo" \
+      cargo build --release --target "$wasm" -Zbuild-std=std,panic_abort -Zbuild-std-features=
+  )
+  mkdir -p "$own/usr/lib/rustlib/$wasm/lib"
+  cp "$work/target/$wasm"/release/deps/*.rlib "$own/usr/lib/rustlib/$wasm/lib"
+  rm -rf "$work" "$own/usr/src" "$own/usr/lib/rustlib/src" "$own/usr/lib/rustlib/$wasm/lib"/libempty-*
+  mv "$own/rustc-new" "$own/rustc"
+}
