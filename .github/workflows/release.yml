@@ -11,12 +11,12 @@ permissions:
 jobs:
   release:
     runs-on: ubuntu-24.04
-    timeout-minutes: 180
+    timeout-minutes: 360
     container:
       # Debian 12 with rustup.
       image: rust:1-bookworm
-      # The scripts start containers of their own.
-      options: --privileged
+      # The scripts start containers of their own. The init process reaps the replicas that tests have killed.
+      options: --privileged --init
       # A short path for Podman's sockets, outside the container's overlay.
       volumes: ["/mnt/dist:/dist"]
     steps:
@@ -32,6 +32,9 @@ jobs:
         run: |
           git config --global --add safe.directory '*'
           rustup toolchain install
+      - uses: taiki-e/install-action@v2
+        with:
+          tool: cargo-nextest,cargo-deny,mdbook@0.5
       - name: Make the files
         run: scripts/release --work /dist
       - name: Try them
