@@ -10,7 +10,7 @@ import { createHash } from "node:crypto";
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { circom } from "./circom.mjs";
+import { circom, isCompiled, stampFile, stampOf } from "./circom.mjs";
 import { PACKED, packed } from "./pack.mjs";
 import { writeSources } from "./sources.mjs";
 
@@ -29,29 +29,13 @@ function constraints(file) {
 const names = writeSources(build);
 // For the tests alone, which compile parts of it.
 cpSync(join(modules, "circomlib/circuits"), join(build, "circomlib"), { recursive: true });
-// An instance is compiled anew where it or something that it includes has changed.
-const known = new Map();
-function sources(name) {
-  if (!known.has(name)) {
-    const text = readFileSync(join(build, "lib", name), "utf8");
-    const included = [...text.matchAll(/^include "([^"]+)";/gm)].flatMap(([, other]) => [...sources(other)]);
-    known.set(name, new Set([name, ...included]));
-  }
-  return known.get(name);
-}
-const stampOf = (text) => {
-  const names = [...text.matchAll(/^include "..\/lib\/([^"]+)";/gm)].flatMap(([, name]) => [...sources(name)]);
-  const parts = [...new Set(names)].sort().map((name) => name + sha(readFileSync(join(build, "lib", name))));
-  return sha([version, text, ...parts].join("\n"));
-};
 const instances = {};
 for (const [i, name] of names.entries()) {
-  const stamp = join(build, "out", `${name}.stamp`);
-  const state = stampOf(readFileSync(join(build, "main", `${name}.circom`), "utf8"));
-  if (!existsSync(stamp) || readFileSync(stamp, "utf8") !== state) {
+  const stamp = stampOf(modules, build, name);
+  if (!isCompiled(build, name, stamp)) {
     process.stderr.write(`compiling ${i + 1}/${names.length} ${name}\n`);
     circom(modules, build, `main/${name}.circom`, "O1", "out");
-    writeFileSync(stamp, state);
+    writeFileSync(stampFile(build, name), stamp);
   }
   const file = join(build, "out", `${name}.r1cs`);
   instances[name] = { constraints: constraints(file), r1cs: sha(readFileSync(file)) };
