@@ -29,20 +29,23 @@ impl Proofs {
         } else {
             Err("the network was started with --prove=false".to_owned())
         };
-        let names = child::needed_circuits(network.genesis());
-        match (provable, &settings.circuits) {
-            (Ok(circuit), folder) => {
+        match provable {
+            Ok(circuit) => {
                 network.announce_prover(Ok(()));
-                Proofs::On { circuit, prover: child::spawn(folder.clone(), url.to_owned()) }
+                Proofs::On { circuit, prover: child::spawn(settings.circuits.clone(), url.to_owned()) }
             }
-            (Err(_), Some(folder)) if settings.prove && !names.is_empty() => {
-                Proofs::Waiting { names, folder: folder.clone() }
-            }
-            (Err(why), _) => {
+            Err(why) => Proofs::waiting(network, settings).unwrap_or_else(|| {
                 network.announce_prover(Err(why.clone()));
                 Proofs::Off(why)
-            }
+            }),
         }
+    }
+
+    /// [`Proofs::Waiting`] if proofs are wanted, the network has a key for them, and there is a folder in which its circuits can appear.
+    fn waiting(network: &DevNetwork, settings: &DevSettings) -> Option<Proofs> {
+        let folder = settings.circuits.clone().filter(|_| settings.prove)?;
+        let names = child::needed_circuits(network.genesis());
+        (!names.is_empty()).then_some(Proofs::Waiting { names, folder })
     }
 
     /// Whether the circuits that were missing are there now, so that [`Proofs::start`] should be called again.

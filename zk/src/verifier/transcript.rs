@@ -85,9 +85,8 @@ impl Constants {
                 let number = grain.number();
                 Fr::from_le_bytes_mod_order(&number.0.map(u64::to_le_bytes).concat())
             });
-            let matrix = std::array::from_fn(|i| {
-                std::array::from_fn(|j| (drawn[i] + drawn[WIDTH + j]).inverse().unwrap_or_default())
-            });
+            let mut matrix = std::array::from_fn(|i| std::array::from_fn(|j| drawn[i] + drawn[WIDTH + j]));
+            ark_ff::serial_batch_inversion_and_mul(matrix.as_flattened_mut(), &Fr::ONE);
             Constants { rounds, matrix }
         })
     }
@@ -144,7 +143,7 @@ impl Transcript {
             for state in &mut self.state[..boxes] {
                 *state *= state.square().square();
             }
-            self.state = constants.matrix.map(|row| row.iter().zip(&self.state).map(|(m, s)| *m * s).sum());
+            self.state = constants.matrix.each_ref().map(|row| Fr::sum_of_products(row, &self.state));
         }
     }
 }
