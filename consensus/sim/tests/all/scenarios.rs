@@ -481,6 +481,7 @@ fn a_store_lost_long_ago_is_noticed() {
 /// A replica stops at every point while the rows of a large cut are written: the payments stay findable all the time, the next
 /// start takes up what is owed, and in the end each row is there.
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_crash_while_a_cut_is_indexed_loses_no_row() {
     let mut in_the_middle = 0;
     for ticks in 0..8 {

@@ -373,11 +373,13 @@ fn other_scenes_bear_a_sample_of_troubles() {
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn committees_of_nine_bear_a_sample_of_troubles() {
     assert!(search("nine-wiped", 1, 67, |_| true) + search("nine-rotated", 1, 67, |_| true) > 0);
 }
 
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn seats_are_replaced_among_liars() {
     let options = Options { liars: 2, seats: Some(true), seconds: 15, ..Options::default() };
     let totals = sweep(0, 3, options, 1, 1, |_, _| {});

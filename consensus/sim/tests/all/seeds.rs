@@ -45,13 +45,13 @@ fn seeds_pass(count: u64) {
 
 #[test]
 fn one_seed_twice_gives_the_same_effects() {
-    run_twice(1);
+    run_twice(0);
 }
 
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn further_seeds_twice_give_the_same_effects() {
-    [2, 7].into_iter().for_each(run_twice);
+    [1, 2, 7].into_iter().for_each(run_twice);
 }
 
 fn run_twice(seed: u64) {
@@ -65,6 +65,7 @@ fn run_twice(seed: u64) {
 /// above it because its payments had joined by other batches (1676, 1831); the watch did not see a cut that both its replicas kept although
 /// they had crashed before its sync (206).
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn seeds_that_failed_once_pass() {
     let options = Options { seats: Some(false), ..Options::default() };
     for seed in [206, 1676, 1831] {

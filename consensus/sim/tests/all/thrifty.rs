@@ -245,6 +245,7 @@ fn every_schedule_of_one_batch_ends_well() {
 
 /// The seeded runs are worth something for these rules only if they get there.
 #[test]
+#[ignore = "slow: scripts/test networks"]
 fn seeds_have_thrifty_batches() {
     let run = |seed| smt_sim::simulate(seed, smt_sim::Options { level: Some(0), ..Default::default() }).counts.told;
     let told: Vec<u64> = (0..8).map(run).collect();
