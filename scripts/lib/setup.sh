@@ -115,12 +115,13 @@ find_rust() {
   out=${out%%\"*}
   mkdir -p "$out"
   # The tools that we install ourselves stay inside the target folder.
-  export CARGO_TARGET_DIR=$out PATH=$out/tools/bin:$out/tools/node/bin:$PATH
+  export CARGO_TARGET_DIR=$out PATH=$out/tools/bin:$out/tools/nextest/bin:$out/tools/node/bin:$PATH
   provided[rust]=yes
 }
 
 provide_nextest() {
   if cargo nextest --version >/dev/null 2>&1; then return 0; fi
+  if has micromamba && conda_install "$out/tools/nextest" 'cargo-nextest>=0.9.90'; then return 0; fi
   say "Compiling cargo-nextest into $out/tools, once. That takes some minutes; https://nexte.st has prebuilt ones."
   CARGO_TARGET_DIR=$out/tools/build cargo install --locked --debug --config profile.dev.debug=0 --root "$out/tools" \
     --version 0.9.143 cargo-nextest </dev/null >&2
