@@ -18,7 +18,8 @@ export function circom(modules, folder, file, level, out, { symbols = true } = {
   }
 }
 
-const sha = (data) => createHash("sha256").update(data).digest("hex");
+// The SHA-256 hash of a text or of bytes, in hexadecimal.
+export const sha = (data) => createHash("sha256").update(data).digest("hex");
 
 // A hash of the compiler's version, of an instance's source in this folder, and of everything that the source includes.
 export function stampOf(modules, folder, name) {

@@ -6,18 +6,16 @@
 // hashes.json, per instance: constraints at O1 (the level in use), and SHA-256 of the .r1cs. Writing it approves other
 // circuits, and so other keys. So are the packed constraints in vectors/ (pack.mjs).
 
-import { createHash } from "node:crypto";
 import { cpSync, existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { circom, isCompiled, stampFile, stampOf } from "./circom.mjs";
+import { circom, isCompiled, sha, stampFile, stampOf } from "./circom.mjs";
 import { PACKED, packed } from "./pack.mjs";
 import { writeSources } from "./sources.mjs";
 
 const home = dirname(fileURLToPath(import.meta.url));
 const [build, modules, write] = process.argv.slice(2);
 const version = JSON.parse(readFileSync(join(modules, "circom2/package.json"), "utf8")).version;
-const sha = (data) => createHash("sha256").update(data).digest("hex");
 
 function constraints(file) {
   const bytes = readFileSync(file);

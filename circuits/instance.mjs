@@ -7,23 +7,21 @@
 // SCRATCH is a folder to compile in. BUILD is the folder of compile.mjs: an instance that is up to date there is only copied. MODULES is the
 // node_modules folder with circom2 in it. Other constraints than hashes.json names are refused, because nobody has keys for them.
 
-import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { circom, isCompiled, stampOf } from "./circom.mjs";
+import { circom, isCompiled, sha, stampOf } from "./circom.mjs";
 import { writeSources } from "./sources.mjs";
 
 const home = dirname(fileURLToPath(import.meta.url));
 const [scratch, build, modules, name, out, look] = process.argv.slice(2);
-const sha = (file) => createHash("sha256").update(readFileSync(file)).digest("hex");
 const want = JSON.parse(readFileSync(join(home, "hashes.json"), "utf8")).instances[name];
 if (!want) {
   process.stderr.write(`there is no instance ${name}\n`);
   process.exit(1);
 }
 const [constraints, program] = ["r1cs", "wasm"].map((kind) => join(out, `${name}.${kind}`));
-if (existsSync(program) && existsSync(constraints) && sha(constraints) === want.r1cs) process.exit(0);
+if (existsSync(program) && existsSync(constraints) && sha(readFileSync(constraints)) === want.r1cs) process.exit(0);
 if (look === "--look") process.exit(1);
 mkdirSync(out, { recursive: true });
 writeSources(scratch);
@@ -35,7 +33,7 @@ if (isCompiled(build, name, stampOf(modules, scratch, name))) {
   circom(modules, scratch, `main/${name}.circom`, "O1", "one", { symbols: false });
 }
 const made = join(scratch, "one", `${name}.r1cs`);
-const got = sha(made);
+const got = sha(readFileSync(made));
 if (got !== want.r1cs) {
   process.stderr.write(`${name}: compiled to ${got}, hashes.json says ${want.r1cs}\n`);
   process.exit(1);

@@ -1,15 +1,14 @@
 // Constraints that the wallet and tests of the node read without npm: vectors/NAME.r1cs.br, the instance's .r1cs in Brotli.
 
-import { createHash } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
+import { sha } from "./circom.mjs";
 
 export const PACKED = ["comb-2", "g1-points-2", "transfer-16", "twist-lines-2"];
 
 const vectors = join(dirname(fileURLToPath(import.meta.url)), "vectors");
-const sha = (data) => createHash("sha256").update(data).digest("hex");
 
 // Whether the committed constraints of an instance are those of the file; `write` makes them so. Other compressors may give other
 // bytes for the same constraints, so only what is inside counts.
