@@ -41,7 +41,8 @@ impl Proofs {
         }
     }
 
-    /// [`Proofs::Waiting`] if proofs are wanted, the network has a key for them, and there is a folder in which its circuits can appear.
+    /// Decides whether to wait for circuits that are still missing. Returns `None` if waiting cannot help, because proofs are turned off,
+    /// `--circuits` names no folder, or the network has no verifying key.
     fn waiting(network: &DevNetwork, settings: &DevSettings) -> Option<Proofs> {
         let folder = settings.circuits.clone().filter(|_| settings.prove)?;
         let names = child::needed_circuits(network.genesis());
