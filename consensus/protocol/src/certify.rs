@@ -34,9 +34,6 @@ use smt_types::vote::{Applied, Certificate, Vote, VotePart};
 use smt_types::{Address, BatchNumber, Bitmap, Digest, Epoch, PaymentId, ReplicaIndex, SignedPayment, Slot};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-/// Most payments of a shard that may be in live batches: bounds what one cut writes.
-pub(crate) const MAX_LIVE_PAYMENTS: usize = 262_144;
-
 /// Where a payment is: (header digest, index).
 pub(crate) type Position = (Digest, u16);
 

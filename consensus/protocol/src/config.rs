@@ -73,6 +73,14 @@ pub struct Params {
     pub batch_max: u16,
     /// Longest time that a batch or an entry waits for the answers to a small one before it. It waits longer behind several, or a large one.
     pub answer_wait_us: u64,
+    /// Most batches in a replica's window. Each gateway has an equal share of them.
+    pub window_batches: usize,
+    /// Most payments in those batches, shared likewise.
+    pub window_payments: usize,
+    /// How long a batch stays in the window although cuts have not passed all its slots.
+    pub keep_open_us: u64,
+    /// Most credits that one cut consumes. Each source has an equal share of them.
+    pub cut_credits: u64,
     /// Most payments in the gateway's queue.
     pub hold_max: usize,
     /// Most payments of one payer in the queue; also how far ahead of the next a seq may be.
@@ -100,6 +108,10 @@ impl Default for Params {
             view_timeout_us: 500_000,
             batch_max: 1024,
             answer_wait_us: 4_000,
+            window_batches: 2_048,
+            window_payments: 262_144,
+            keep_open_us: 10_000_000,
+            cut_credits: 262_144,
             hold_max: 10_000,
             hold_per_payer: 1_024,
             hold_us: 2_000_000,

@@ -137,7 +137,7 @@ pub(crate) struct Links {
 /// How many credits of one source a cut consumes at most.
 fn consumed_max(cx: &Cx<'_>) -> u64 {
     let shards = u64::try_from(cx.id.network.committees.len()).unwrap_or(u64::MAX);
-    CONSUMED_MAX.checked_div(shards).unwrap_or(CONSUMED_MAX).max(1)
+    cx.id.params.cut_credits.checked_div(shards).unwrap_or(0).max(1)
 }
 
 /// Whether the next cut can consume up to a named count: another shard's, above the cursor, and not too much at once.

@@ -1,5 +1,6 @@
 //! Owners: they pay in bursts, out of order, over several gateways, repeat the same bytes until they see them in a cut,
-//! sometimes exceed their balance, and a few sign two payments at one seq.
+//! sometimes exceed their balance, and a few sign two payments at one seq. A *wild* owner has no script: it signs any payments, and never
+//! repeats them.
 
 use crate::faults::Faults;
 use crate::keys;
@@ -26,6 +27,8 @@ pub struct Client {
     pub signed: Vec<SignedPayment>,
     /// Signs two payments at one seq now and then.
     pub dishonest: bool,
+    /// Signs any payments at all, until the faults end.
+    pub is_wild: bool,
     /// Objects that it pays too.
     pub traders: Vec<Address>,
 }
@@ -38,7 +41,8 @@ pub type Submission = (NodeId, SignedPayment);
 pub fn clients(shape: &Shape, faults: &Faults, random: &mut Random) -> Vec<Client> {
     let client = |owner: &Owner| {
         let dishonest = faults.double_spend && random.chance(250);
-        Client { owner: *owner, signed: Vec::new(), dishonest, traders: Vec::new() }
+        let is_wild = faults.small.is_some() && random.chance(300);
+        Client { owner: *owner, signed: Vec::new(), dishonest, is_wild, traders: Vec::new() }
     };
     shape.owners.iter().map(client).collect()
 }
@@ -90,10 +94,41 @@ impl Client {
         });
         watch.signed(&payment);
         self.signed.push(payment);
+        self.is_wild = false;
+    }
+
+    /// Signs up to three runs of payments that begin near its next seq, each for another gateway, and each with any amounts.
+    fn improvise(&self, shape: &Shape, watch: &mut Watch, random: &mut Random) -> Vec<Submission> {
+        let (next, most) = watch.spendable(&self.owner.address);
+        let mut sent = Vec::new();
+        for _ in 0..random.between(1, 3) {
+            let (gateway, first) = (self.gateway(shape, random), next + random.pick(&[0, 0, 0, 1, 3]));
+            // Later payments come first, so that the whole run goes into one batch.
+            for seq in (first..first + random.pick(&[1, 1, 2, 6])).rev() {
+                let amount = random.pick(&[1, 1, most.0 / 8, most.0 / 2, most.0]).max(1);
+                let payment = self.sign(seq, self.payee(shape, random), amount, random);
+                watch.signed(&payment);
+                sent.push((gateway, payment));
+            }
+        }
+        sent
+    }
+
+    /// A wild owner becomes honest, and signs one payment at its next seq. Whatever it has signed before, that slot has to be decided.
+    pub fn repent(&mut self, shape: &Shape, watch: &mut Watch, random: &mut Random) {
+        if std::mem::take(&mut self.is_wild) {
+            let next = watch.spendable(&self.owner.address).0;
+            let payment = self.sign(next, self.payee(shape, random), 1, random);
+            watch.signed(&payment);
+            self.signed = vec![payment; next as usize + 1];
+        }
     }
 
     /// Signs a burst and sends it.
     pub fn burst(&mut self, shape: &Shape, faults: &Faults, watch: &mut Watch, random: &mut Random) -> Vec<Submission> {
+        if self.is_wild {
+            return self.improvise(shape, watch, random);
+        }
         let next = watch.spendable(&self.owner.address).0 as usize;
         let mut sent = Vec::new();
         let gateway = self.gateway(shape, random);

@@ -29,6 +29,21 @@ pub enum Outage {
     Kinds(&'static [&'static str]),
 }
 
+/// Limits so small that a run fills them, as in [`smt_consensus::Params`].
+#[derive(Clone, Copy, Debug)]
+pub struct SmallLimits {
+    /// Batches of one gateway in the window.
+    pub batches: usize,
+    /// Payments of one gateway in the window.
+    pub payments: usize,
+    /// How long a batch stays in the window without a cut, microseconds.
+    pub keep_open_us: u64,
+    /// Credits that one cut consumes.
+    pub credits: u64,
+    /// Payments in a gateway's queue.
+    pub queue: usize,
+}
+
 /// Times in microseconds, chances in permille.
 #[derive(Clone, Debug, Default)]
 pub struct Faults {
@@ -112,6 +127,14 @@ pub struct Faults {
     pub job_max: u64,
     /// Bytes of entries in one answer.
     pub answer_bytes: usize,
+    /// Small limits. With them, some owners sign any payments at all.
+    pub small: Option<SmallLimits>,
+    /// Byzantine replicas in each committee.
+    pub liars: usize,
+    /// Whether the keys of the last shard sign any header, instead of running replicas.
+    pub rogue: bool,
+    /// How far all clocks of one shard are ahead for a few seconds; 0 for not at all.
+    pub leap: u64,
 }
 
 impl Faults {
@@ -209,6 +232,31 @@ impl Faults {
         (self.crash, self.partition, self.loss) = (self.crash * 4, self.partition * 3, self.loss / 2);
     }
 
+    /// Draws small limits, a network, and its opponents. Windows fill with few payments, so the load is light.
+    pub fn draw_small(&mut self, random: &mut Random) {
+        (self.level, self.replicas) =
+            random.pick(&[(0, 3), (0, 3), (1, 3), (1, 3), (0, 4), (0, 4), (0, 4), (1, 4), (0, 9)]);
+        self.liars = (self.replicas - 1) / 3;
+        self.rogue = self.level == 1 && random.chance(600);
+        self.small = Some(SmallLimits {
+            batches: random.pick(&[3, 6, 16]),
+            payments: random.pick(&[12, 48, 1_024]),
+            keep_open_us: random.pick(&[1_000_000, 3_000_000, 10_000_000]),
+            credits: random.pick(&[9, 30, 3_000]),
+            queue: random.pick(&[24, 100, 10_000]),
+        });
+        self.retained = random.chance(800).then(|| random.pick(&[1, 1, 4]));
+        (self.burst_every, self.amount_max) = (if self.level == 0 { 2_000_000 } else { 5_000_000 }, 20);
+        self.call_every = random.pick(&[0, 0, 2_000_000]);
+        self.traders = self.call_every > 0 && !self.rogue && self.replicas < 9 && random.chance(300);
+        self.slow = self.slow.map(|(_, wait)| (random.index(self.replicas), wait));
+        self.leap = random.pick(&[0, 0, 0, 0, 0, 0, 12_000_000, 240_000_000]);
+        if self.liars > 0 {
+            // Beside the liars, each further fault takes the quorum away.
+            (self.crash, self.partition, self.loss) = (self.crash * 4, self.partition * 3, self.loss / 2);
+        }
+    }
+
     /// Draws what is kept of old epochs, and how cuts are executed. From numbers of its own, so that all else of a run is
     /// as it was without.
     pub fn draw_kept(&mut self, random: &mut Random) {
@@ -222,7 +270,7 @@ impl Faults {
     pub fn draw_lasting(&mut self, has_liars: bool, random: &mut Random) {
         self.link_max = random.pick(&[0, 0, 0, 40_000, 150_000]);
         self.quick_liars = random.chance(600);
-        self.wrong_clock = random.pick(&[0, 0, 0, 6_000_000]);
+        self.wrong_clock = random.pick(&[0, 0, 0, 6_000_000]) * u64::from(self.leap == 0);
         let outages = [
             Outage::Quorum,
             Outage::Quorum,

@@ -146,6 +146,12 @@ impl Liar {
         }
     }
 
+    /// The same liar in a shard other than the first, where its seat differs from the number of its keys.
+    #[must_use]
+    pub fn seated(self, me: ReplicaIndex) -> Liar {
+        Liar { me, ..self }
+    }
+
     /// What it does.
     #[must_use]
     pub fn lies(&self) -> &[Lie] {

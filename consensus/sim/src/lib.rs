@@ -10,6 +10,9 @@
 //! Invariants ([`watch`]) are checked at every record, message, cut and header that *leaves* a replica. Then faults end, all replicas are up,
 //! and everything must come to its end ([`world::World::run`]).
 //!
+//! With [`Options::small`], a seed also draws limits that a run can fill, and opponents without a script: members ([`improviser`]), owners
+//! ([`clients`]) and a whole shard ([`rogue`]).
+//!
 //! | module | searches for |
 //! | --- | --- |
 //! | [`world`] | broken invariants in random runs |
@@ -40,12 +43,14 @@ pub mod describe;
 pub mod faults;
 pub mod forge;
 pub mod hierarchy;
+pub mod improviser;
 pub mod keys;
 pub mod lab;
 pub mod liars;
 pub mod machine;
 pub mod order;
 pub mod random;
+pub mod rogue;
 pub mod run;
 pub mod shape;
 pub mod slots;

@@ -26,11 +26,12 @@ const USAGE: &str = "smt-sim: seeded simulation of whole networks, with faults, 
   smt-sim --hierarchy [H]                              cuts of 3^H shards with dead, lying and late replicas, round by round (default 3)
   --shards N        1, 3, 9 or 27 shards of three replicas; otherwise each seed draws three to nine replicas
   --liars N         a committee of nine with N Byzantine replicas, in each of these forms
+  --small           each seed draws small limits, committees of three, four or nine, and opponents without a script
   --seats           every seed replaces seats; with --no-seats none does, and otherwise a third
   --lying-sequencer a committee of nine whose first sequencer signs two entries at each position, while another member withholds
   --planted NAME    with a known bug (not in a release build); succeeds if a seed catches it
 
-Vacuous seeds (no fault injected, or fewer than 500 payments certified in 30 s) do not count and are replaced by further ones.
+Vacuous seeds (no fault injected, or fewer than 500 payments certified in 30 s; with --small, 30) do not count and are replaced by further ones.
 A failure prints the seed, the invariant, what was seen, and the command that runs it again. Exit code 1 on failure.";
 
 struct Arguments {
@@ -83,6 +84,7 @@ fn switch(options: &mut Options, flag: &str) -> bool {
     match flag {
         "--trace" => options.trace = true,
         "--seats" | "--no-seats" => options.seats = Some(flag == "--seats"),
+        "--small" => options.small = true,
         "--lying-sequencer" => options.lying_sequencer = true,
         _ => return false,
     }
@@ -164,6 +166,7 @@ fn summary(totals: &Totals, started: Instant) {
         totals.standstill.0,
         totals.standstill.1
     );
+    println!("seeds by the size of their committees: {:?}", totals.committees);
     println!("recovered within {} s after the end of faults (seed {})", totals.recovery.0, totals.recovery.1);
     println!(
         "{} payments certified, {} credited in another shard, {} contested slots voided, {} cuts, {} steps",

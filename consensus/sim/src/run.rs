@@ -8,11 +8,6 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Payments that a run must certify to count: 500, and fewer in proportion if its faults are to last less than 30 s.
-pub(crate) fn certified_min(seconds: u64) -> u64 {
-    500 * seconds.min(30) / 30
-}
-
 /// How to run a seed.
 #[derive(Clone, Copy, Debug)]
 pub struct Options {
@@ -30,9 +25,17 @@ pub struct Options {
     pub seats: Option<bool>,
     /// One committee of nine whose first sequencer signs two entries at each position. Another member withholds, and operations are called.
     pub lying_sequencer: bool,
+    /// The seed draws small limits, committees of three, four or nine, and opponents without a script. `liars` and `level` are ignored.
+    pub small: bool,
 }
 
 impl Options {
+    /// Payments that a run must certify to count: 500, or 30 with small limits. Fewer are enough if its faults last less than 30 s.
+    pub(crate) fn certified_min(&self) -> u64 {
+        let full = if self.small { 30 } else { 500 };
+        full * self.seconds.min(30) / 30
+    }
+
     /// The command that runs a seed again.
     #[must_use]
     pub fn command(&self, seed: u64) -> String {
@@ -40,13 +43,23 @@ impl Options {
         let shards = self.level.map_or(String::new(), |level| format!(" --shards {}", ShardAddress::count(level)));
         let seats = self.seats.map_or("", |seats| if seats { " --seats" } else { " --no-seats" });
         let sequencer = if self.lying_sequencer { " --lying-sequencer" } else { "" };
-        format!("smt-sim --seed {seed} --seconds {seconds} --liars {liars}{shards}{seats}{sequencer} --trace")
+        let small = if self.small { " --small" } else { "" };
+        format!("smt-sim --seed {seed} --seconds {seconds} --liars {liars}{shards}{seats}{sequencer}{small} --trace")
     }
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Options { seconds: 30, trace: false, liars: 0, level: None, digest: false, seats: None, lying_sequencer: false }
+        Options {
+            seconds: 30,
+            trace: false,
+            liars: 0,
+            level: None,
+            digest: false,
+            seats: None,
+            lying_sequencer: false,
+            small: false,
+        }
     }
 }
 
@@ -84,7 +97,7 @@ pub fn simulate(seed: u64, options: Options) -> Outcome {
     let mut world = World::new(seed, options);
     let verdict = match guarded(|| world.run()) {
         Err((name, what)) => Verdict::Failed(name, what),
-        Ok(()) if world.counts.faults.is_empty() || world.counts.certified < certified_min(options.seconds) => {
+        Ok(()) if world.counts.faults.is_empty() || world.counts.certified < options.certified_min() => {
             Verdict::Vacuous
         }
         Ok(()) if options.seats == Some(true) && world.counts.replaced == 0 => Verdict::Vacuous,
@@ -133,6 +146,8 @@ pub struct Totals {
     pub cuts: u64,
     /// Rows of old epochs deleted.
     pub deleted: u64,
+    /// Runs by the size of their committees.
+    pub committees: BTreeMap<usize, u64>,
     /// Steps.
     pub steps: u64,
     /// Simulated seconds.
@@ -165,6 +180,7 @@ impl Totals {
         self.changes.1 += outcome.counts.upgraded;
         self.cuts += outcome.counts.cuts;
         self.steps += outcome.counts.steps;
+        *self.committees.entry(outcome.counts.replicas).or_default() += 1;
         self.seconds += outcome.seconds;
         self.standstill = self.standstill.max((outcome.counts.standstill_s, outcome.seed));
         self.recovery = self.recovery.max((outcome.counts.recovery_s, outcome.seed));

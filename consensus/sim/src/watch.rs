@@ -10,10 +10,11 @@
 //! | [`order`] | 15 one log, 16 suspicions hold until their cut, 25 an operation runs at most once; 17 is checked where callers hear ([`crate::world`]) |
 //! | [`objects`] | 18: payments and messages reach programs once and in order |
 //! | [`seats`] | 19 to 21: what a closing cut holds, who signs before and after it, and that a global cut shows it |
+//! | [`rogue`] | 30: whatever another shard signs, a shard holds no more than all money |
 //! | [`budget`] | 26: objects use no more fuel and bytes than genesis allows |
 //! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order, 27 storage is paid for |
 //!
-//! 22 to 24 need the true time, and are checked in [`crate::world`].
+//! 22 to 24, 28 and 29 need the true time or the limits of a run, and are checked in [`crate::world`].
 //!
 //! For honest replicas any evidence, fork, divergence or loss of the right to vote is a failure too.
 
@@ -24,6 +25,7 @@ pub mod model;
 pub mod objects;
 pub mod order;
 pub mod records;
+pub mod rogue;
 pub mod seats;
 pub mod states;
 pub mod unlock;
@@ -34,9 +36,10 @@ use smt_consensus::archive::{self, StoredHeader};
 use smt_consensus::ports::{Column, Reader as _, Write};
 use smt_consensus::{Effect, Effects, Event, Stage};
 use smt_types::batch::Batch;
+use smt_types::credit::Credit;
 use smt_types::cut::Decision;
 use smt_types::message::{Message, NodeId};
-use smt_types::{Bitmap, Canonical, Digest, PaymentId, ReplicaIndex, SignedPayment, Slot};
+use smt_types::{Bitmap, Canonical, Digest, PaymentId, ReplicaIndex, ShardAddress, SignedPayment, Slot};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -141,6 +144,12 @@ pub struct Watch {
     pub seats: seats::Seats,
     /// Byzantine replicas: nothing is expected of them, and there may be evidence against them.
     pub liars: BTreeSet<NodeId>,
+    /// The shard whose keys sign any header.
+    pub rogue: Option<ShardAddress>,
+    /// The credits that it has signed, by their ids.
+    forged: BTreeMap<PaymentId, Credit>,
+    /// The shard whose clocks have all been ahead.
+    pub leapt: Option<ShardAddress>,
 }
 
 impl Watch {
@@ -164,6 +173,9 @@ impl Watch {
             budgets: budget::Budgets::default(),
             seats: seats::Seats::default(),
             liars: BTreeSet::new(),
+            rogue: None,
+            forged: BTreeMap::new(),
+            leapt: None,
             shape,
         }
     }
@@ -328,6 +340,7 @@ impl Watch {
             Event::NotVoting(reason) if self.seats.renewed.contains(&node) && reason.contains("was replaced") => Ok(()),
             Event::NotVoting(reason) => Err(("honest replicas go on", format!("{node}: {reason}"))),
             Event::Forked(reason) => Err(("1 uniqueness", format!("{node} stops its cuts: {reason}"))),
+            Event::OtherForked(shard, _) if self.rogue == Some(*shard) => Ok(()),
             Event::OtherForked(shard, epoch) => {
                 Err(("1 uniqueness", format!("{node} has two headers of {shard}, {epoch}")))
             }
@@ -348,8 +361,8 @@ impl Watch {
         let votes = self.votes.entry(*batch).or_default();
         // A liar may have voted for anything.
         let honest = |replica: &ReplicaIndex| !self.liars.contains(&NodeId { replica: *replica, ..node });
-        let count =
-            self.liars.len() + votes.iter().filter(|(replica, bits)| honest(replica) && bits.get(index)).count();
+        let liars = self.liars.iter().filter(|liar| liar.shard == node.shard).count();
+        let count = liars + votes.iter().filter(|(replica, bits)| honest(replica) && bits.get(index)).count();
         hold!(
             "certificate on quorum",
             count >= quorum,

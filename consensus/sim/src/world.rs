@@ -5,9 +5,11 @@ use crate::clients::{self, Client};
 use crate::describe::{brief, describe, describe_event};
 use crate::faults::{Faults, Outage};
 use crate::hold;
+use crate::improviser::Improviser;
 use crate::liars::Liar;
 use crate::machine::Machine;
 use crate::random::Random;
+use crate::rogue::Rogue;
 use crate::run::Options;
 use crate::shape::{PRICED, Shape, shape_with};
 use crate::store::Store;
@@ -29,6 +31,7 @@ use std::sync::Arc;
 
 mod calls;
 mod corrupt;
+mod drain;
 mod executor;
 mod hostile;
 mod lasting;
@@ -60,6 +63,9 @@ enum Event {
     Burst { client: usize },
     Call { caller: usize },
     Attack,
+    Improvise { node: usize },
+    Forge,
+    Leap { shard: ShardAddress },
     Replace,
     Upgrade,
     Approve { node: usize },
@@ -147,6 +153,8 @@ struct Node {
     doom: Option<Doom>,
     /// It is Byzantine: its messages are altered.
     liar: Option<Liar>,
+    /// What it sends beside those messages.
+    improviser: Option<Improviser>,
     pruner: Pruner,
 }
 
@@ -171,6 +179,7 @@ impl Node {
             tick_at: u64::MAX,
             doom: None,
             liar: None,
+            improviser: None,
             pruner: Pruner::new(id.shard),
         }
     }
@@ -181,6 +190,8 @@ impl Node {
 pub struct Counts {
     /// By kind: faults injected.
     pub faults: BTreeMap<&'static str, u64>,
+    /// Replicas in each committee.
+    pub replicas: usize,
     /// Steps of replicas.
     pub steps: u64,
     /// Messages that left.
@@ -245,6 +256,11 @@ pub struct World {
     /// No crash, partition or wrong clock begins any more.
     is_ending: bool,
     calm: bool,
+    /// When the load has ended too, after which all windows have to drain.
+    idle_at: Option<u64>,
+    /// Payments that must be certified before the faults may end.
+    certified_min: u64,
+    rogue: Option<Rogue>,
     nodes: Vec<Node>,
     blocked: BTreeMap<(usize, usize), u32>,
     clients: Vec<Client>,
@@ -270,8 +286,8 @@ impl World {
     /// The network that `seed` draws.
     #[must_use]
     pub fn new(seed: u64, options: Options) -> World {
-        let Options { seconds, trace, liars, level, digest, seats, lying_sequencer } = options;
-        let liars = if lying_sequencer { 2 } else { liars };
+        let Options { seconds, trace, liars, level, digest, seats, lying_sequencer, small } = options;
+        let (liars, level) = if small { (0, None) } else { (if lying_sequencer { 2 } else { liars }, level) };
         let mut random = Random::new(seed);
         let mut faults = Faults::draw(&mut random);
         if liars > 0 {
@@ -281,8 +297,12 @@ impl World {
         }
         let mut pruning = Random::new(!seed);
         faults.draw_kept(&mut pruning);
+        faults.liars = liars;
+        if small {
+            faults.draw_small(&mut random);
+        }
         let mut lasting = Random::new(seed.rotate_left(48) ^ 0x1a57);
-        faults.draw_lasting(liars > 0, &mut lasting);
+        faults.draw_lasting(faults.liars > 0, &mut lasting);
         let mut running = Random::new(seed.rotate_left(16) ^ 0xe8ec);
         faults.job_max = running.pick(&[200, 200, 5_000, 50_000]);
         if lying_sequencer {
@@ -307,9 +327,19 @@ impl World {
                 nodes.push(Node::new(&shape, id, nodes.len() as u64, offset));
             }
         }
-        let clients = clients::clients(&shape, &faults, &mut random);
-        let callers = if faults.call_every > 0 { callers::callers(&shape, faults.traders) } else { Vec::new() };
+        let mut clients = clients::clients(&shape, &faults, &mut random);
+        let mut callers = if faults.call_every > 0 { callers::callers(&shape, faults.traders) } else { Vec::new() };
+        let rogue = faults.rogue.then(|| Rogue::draw(&shape, &mut random));
+        if let Some(Rogue { shard, .. }) = rogue {
+            nodes.iter_mut().for_each(|node| node.is_gone = node.id.shard == shard);
+            clients.retain(|client| client.owner.shard != shard);
+            callers.retain(|caller| caller.shard != shard);
+        }
         let mut world = World {
+            idle_at: None,
+            certified_min: options.certified_min(),
+            counts: Counts { replicas: shape.replicas, ..Counts::default() },
+            rogue,
             watch: Watch::new(shape.clone()),
             links: lasting::links(nodes.len(), faults.link_max, &mut lasting),
             pace: pace::Pace::new(&shape),
@@ -335,15 +365,14 @@ impl World {
             tokens: Vec::new(),
             heard: BTreeMap::new(),
             operators: seats::Operators::draw(seed, seats),
-            counts: Counts::default(),
             digest: digest.then_some(Digest::ZERO),
             log: trace.then(VecDeque::new),
             calm_epochs: Vec::new(),
         };
         if lying_sequencer {
             world.corrupt_sequencer();
-        } else if liars > 0 {
-            world.corrupt(liars);
+        } else if world.faults.liars > 0 {
+            world.honest_shards().into_iter().for_each(|shard| world.corrupt(shard));
         }
         world.prepare();
         world
@@ -374,6 +403,7 @@ impl World {
         if self.faults.hostile {
             self.at(hostile::EVERY_US, Event::Attack);
         }
+        self.plan_opponents();
         self.at(1_000_000, Event::Look);
         self.at(self.end - self.now, Event::Outage);
         self.plan_changes();
@@ -383,6 +413,12 @@ impl World {
     /// The machines that fit.
     fn machines(&self, fits: impl Fn(&Node) -> bool) -> Vec<usize> {
         (0..self.nodes.len()).filter(|node| fits(&self.nodes[*node])).collect()
+    }
+
+    /// The shards that run replicas.
+    fn honest_shards(&self) -> Vec<ShardAddress> {
+        let rogue = self.rogue.as_ref().map(|rogue| rogue.shard);
+        self.shape.shards.iter().copied().filter(|shard| Some(*shard) != rogue).collect()
     }
 
     fn at(&mut self, delay: u64, event: Event) {
@@ -431,7 +467,7 @@ impl World {
         (self.now - START_US) as f64 / 1e6
     }
 
-    /// Runs with faults, then without until everything is done.
+    /// Runs with faults, then without until everything is done, and then without load until all windows are empty.
     ///
     /// # Errors
     /// The first broken invariant, or what has not come to its end [`PROGRESS_US`] after the end of faults.
@@ -440,6 +476,7 @@ impl World {
         while let Some(Reverse(entry)) = self.queue.pop() {
             self.now = entry.at;
             match entry.event {
+                Event::Burst { .. } | Event::Call { .. } | Event::Stray { .. } if self.idle_at.is_some() => {}
                 Event::Deliver { to, from, sender, message } => self.deliver(to, from, sender, message)?,
                 Event::Submit { to, payment } => self.submit(to, *payment)?,
                 Event::Ran { node, job } => self.ran(node, &job)?,
@@ -449,6 +486,9 @@ impl World {
                 Event::Burst { client } => self.burst(client),
                 Event::Call { caller } => self.calls(caller)?,
                 Event::Attack => self.attack()?,
+                Event::Improvise { node } => self.improvise(node)?,
+                Event::Forge => self.forge(),
+                Event::Leap { shard } => self.leap(shard),
                 Event::Replace => self.replace(),
                 Event::Upgrade => self.upgrade(),
                 Event::Approve { node } => self.approve(node)?,
@@ -464,14 +504,18 @@ impl World {
                     self.look()?;
                     self.keeps_pace()?;
                     self.prune();
-                    if self.calm {
+                    if let Some(idle_at) = self.idle_at {
+                        if self.is_drained(idle_at)? {
+                            return self.finish();
+                        }
+                    } else if self.calm {
                         let open = self.open();
                         // Twice in a row: what is on its way in the first look must have nothing to say in the second.
                         settled = if open.is_none() { settled + 1 } else { 0 };
                         // What an outage leaves behind may show only after some seconds.
                         if settled >= if self.faults.outage.is_some() { 6 } else { 2 } {
                             self.counts.settled_s = (self.now - self.end) / 1_000_000;
-                            return self.finish();
+                            self.end_load();
                         }
                         let allowed = if self.faults.fetches_slowly() { 4 * PROGRESS_US } else { PROGRESS_US };
                         if let Some(what) = open.filter(|_| self.now > self.end + allowed) {

@@ -1,13 +1,12 @@
 //! How batches leave the live window, come back into it, and are read at a start (protocol.md 5.6).
 
-use super::{BatchState, Certify, MAX_LIVE_PAYMENTS, SlotState};
+use super::{BatchState, Certify, SlotState};
 use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
 use smt_types::batch::Batch;
-use smt_types::report::MAX_CUT_BATCHES;
 use smt_types::vote::{Vote, VotePart};
 use smt_types::{BatchNumber, Bitmap, Digest, Epoch, Slot};
 
@@ -17,10 +16,6 @@ const KEEP_FOR_RECEIPTS: u64 = 16;
 /// Such batches of other gateways may take a gateway's room divided by this. A node that has fetched a cut's batches never gets their applied
 /// records, so it would soon have no room for new ones.
 const ROOM_DIVISOR: usize = 16;
-
-/// How long a batch stays live in which nothing is certified and nothing locked, microseconds. If a quorum certifies it later, it is taken
-/// back.
-const KEEP_OPEN_US: u64 = 10_000_000;
 
 impl Certify {
     /// Notes which slots the newest cut has passed.
@@ -41,7 +36,7 @@ impl Certify {
     /// Drops batches that no cut needs any more, and slots that no live batch names. `decided`: the newest cut.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         let is_done = |state: &BatchState| {
-            (state.passed.is_full() || cx.now >= state.since.saturating_add(KEEP_OPEN_US))
+            (state.passed.is_full() || cx.now >= state.since.saturating_add(cx.id.params.keep_open_us))
                 && state.certified.is_subset(&state.passed)
                 && state.locked.is_subset(&state.passed)
                 && !state.applied.values().any(|record| state.lacks(&record.bits.without(&state.passed)))
@@ -56,8 +51,8 @@ impl Certify {
                 waiting_payments = waiting_payments.saturating_add(state.count().into());
             }
         }
-        let is_crowded = waiting.len() > cx.id.share_of(MAX_CUT_BATCHES) / ROOM_DIVISOR
-            || waiting_payments > cx.id.share_of(MAX_LIVE_PAYMENTS) / ROOM_DIVISOR;
+        let is_crowded = waiting.len() > cx.id.share_of(cx.id.params.window_batches) / ROOM_DIVISOR
+            || waiting_payments > cx.id.share_of(cx.id.params.window_payments) / ROOM_DIVISOR;
         // A committee that is closing needs no room, and afterwards exchanges applied records only for the batches that it has kept.
         if is_crowded && !cx.right.is_closing {
             done.append(&mut waiting);

@@ -14,7 +14,6 @@ use crate::timeouts::Wait;
 use crate::verify::verified::{Submission, Verified};
 use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::message::{Message, VoteRefusal};
-use smt_types::report::MAX_CUT_BATCHES;
 use smt_types::vote::{Vote, VotePart};
 use smt_types::{Address, BatchNumber, Bounded, Digest, PaymentId, ReplicaIndex, Seq, SignedPayment, Slot};
 
@@ -158,7 +157,7 @@ impl Certify {
         let open = own.take_while(|state| !is_full && !state.returned && state.votes.len() < cx.id.committee.quorum());
         let for_answers = pacing::for_answers_us(params, open.map(BatchState::count));
         let live = self.load.get(&me).map_or(0, |load| load.batches);
-        let for_room = pacing::for_room_us(params, live as u64, cx.id.share_of(MAX_CUT_BATCHES) as u64);
+        let for_room = pacing::for_room_us(params, live as u64, cx.id.share_of(params.window_batches) as u64);
         for_answers.max(for_room).saturating_sub(cx.now.abs_diff(newest_at))
     }
 

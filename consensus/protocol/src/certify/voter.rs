@@ -154,8 +154,8 @@ impl Certify {
     /// Whether a gateway has as much in the live window as its share of a cut allows.
     pub(crate) fn is_overloaded(&self, cx: &Cx<'_>, gateway: ReplicaIndex) -> bool {
         let load = self.load.get(&gateway).copied().unwrap_or_default();
-        load.batches >= cx.id.share_of(smt_types::report::MAX_CUT_BATCHES)
-            || load.payments >= cx.id.share_of(super::MAX_LIVE_PAYMENTS)
+        load.batches >= cx.id.share_of(cx.id.params.window_batches)
+            || load.payments >= cx.id.share_of(cx.id.params.window_payments)
     }
 
     /// Stores a batch under its number. Of several with one number, that is the one voted on.

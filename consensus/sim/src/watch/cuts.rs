@@ -94,7 +94,11 @@ impl Watch {
                 value.dense
             );
         }
-        for source in value.consumed.iter() {
+        // The clock of a rogue or of a shard that has leapt moves no other, and a lying proposer may ignore a source's clock.
+        let proposer = NodeId { replica: ReplicaIndex(value.dense.replica), ..node };
+        let is_followed = |source: ShardAddress| ![self.rogue, self.leapt].contains(&Some(source));
+        for source in value.consumed.iter().filter(|named| is_followed(named.source) && !self.liars.contains(&proposer))
+        {
             let Some(header) = self.cuts.headers[&source.source].get(source.epoch.0 as usize) else { continue };
             let later = header.lamport < value.lamport && header.dense < value.dense;
             hold!(
@@ -117,7 +121,9 @@ impl Watch {
             }
         }
         self.cuts.stamp(value.dense, digest)?;
+        self.consumes_forged(node, value, store)?;
         self.execute(value, delivered)?;
+        self.keeps_within_supply(node.shard)?;
         self.log_of(value)?;
         self.voids_nothing_final(value)?;
         if let Some(values) = self.cuts.values.get_mut(&node.shard) {
@@ -194,7 +200,7 @@ impl Watch {
                     self.model.totals[source][at.0 as usize].sent.get(&header.shard).map_or(0, |(count, _)| *count);
                 hold!(
                     "4 cursor within outbox",
-                    *count <= issued,
+                    *count <= issued || self.leapt.is_some() || !self.liars.is_empty(),
                     "{} has received {count} of {source}'s {issued} on a global cut",
                     header.shard
                 );

@@ -47,7 +47,7 @@ pub struct Model {
     pub fees: BTreeMap<Address, i128>,
     accounts: BTreeMap<Address, Account>,
     /// Credits by (source, destination), in number order.
-    outboxes: BTreeMap<(ShardAddress, ShardAddress), Vec<Outgoing>>,
+    pub(super) outboxes: BTreeMap<(ShardAddress, ShardAddress), Vec<Outgoing>>,
     /// Per shard and epoch.
     pub(super) totals: BTreeMap<ShardAddress, Vec<Totals>>,
     /// Cut of each payment.
@@ -309,7 +309,7 @@ impl Watch {
             *change.entry(slot.payer).or_default() -= amount + self.model.fee;
             *change.entry(*payee).or_default() += amount;
         }
-        for source in sources {
+        for source in sources.filter(|named| self.rogue != Some(named.source)) {
             let outbox = self.model.outboxes.get(&(source.source, from.shard)).map_or(&[][..], Vec::as_slice);
             let count = source.count as usize;
             hold!(

@@ -4,23 +4,83 @@ use super::*;
 use crate::liars::Lie;
 
 impl World {
-    /// Makes liars of some replicas of the only shard.
-    pub(super) fn corrupt(&mut self, liars: usize) {
+    /// Makes liars of some replicas of a shard.
+    pub(super) fn corrupt(&mut self, shard: ShardAddress) {
         let committee = &self.shape.network.committees[0];
         let bearable = committee.size() - committee.quorum();
-        let mut chosen: Vec<usize> = (0..self.nodes.len()).collect();
+        let mut chosen = self.machines(|node| node.id.shard == shard);
         self.random.shuffle(&mut chosen);
         let plot = self.faults.plot;
         // Only the first sequencer is certain to be one.
-        if let Some(first) = chosen.iter().position(|node| *node == 0).filter(|_| plot.is_some()) {
+        if let Some(first) =
+            chosen.iter().position(|node| self.nodes[*node].id.replica.0 == 0).filter(|_| plot.is_some())
+        {
             chosen.swap(0, first);
         }
-        for (nth, node) in chosen.into_iter().take(liars).enumerate() {
+        for (nth, node) in chosen.into_iter().take(self.faults.liars).enumerate() {
             let own = Liar::draw(node, nth >= bearable, &mut self.random);
             let plotting = plot.filter(|_| nth < bearable).map(|lies| Liar::new(node, lies.to_vec()));
-            self.nodes[node].liar = Some(plotting.unwrap_or(own));
-            self.watch.liars.insert(self.nodes[node].id);
+            let (id, mut liar) = (self.nodes[node].id, plotting.unwrap_or(own));
+            if self.faults.small.is_some() {
+                self.nodes[node].improviser = Some(Improviser::draw(&self.shape, id, node as u64, &mut self.random));
+                if plot.is_none() && self.random.chance(500) {
+                    liar = Liar::new(node, Vec::new());
+                }
+            }
+            self.nodes[node].liar = Some(liar.seated(id.replica));
+            self.watch.liars.insert(id);
         }
+    }
+
+    pub(super) fn plan_opponents(&mut self) {
+        for node in self.machines(|node| node.improviser.is_some()) {
+            self.at(200_000, Event::Improvise { node });
+        }
+        if let Some(rogue) = &self.rogue {
+            self.watch.rogue = Some(rogue.shard);
+            self.at(200_000, Event::Forge);
+        }
+    }
+
+    /// A member without a script makes its next move.
+    pub(super) fn improvise(&mut self, from: usize) -> Result<(), Broken> {
+        if self.idle_at.is_some() {
+            return Ok(());
+        }
+        let (now, Node { id, improviser, replica, store, .. }) = (self.now, &mut self.nodes[from]);
+        let (id, Some(improviser)) = (*id, improviser) else { return Ok(()) };
+        let epoch = replica.as_ref().map_or(Epoch(0), Replica::decided);
+        let (wait, sent) = (improviser.pause(&mut self.random), improviser.act(now, epoch, &mut self.random));
+        // Its replica must take these batches for its own, or it would stop voting.
+        store.write(&improviser.take_writes());
+        for (receivers, message) in sent {
+            self.count("lie: improvises");
+            self.watch.hears(id, &message)?;
+            let is_meant = |node: &Node| node.id.shard == id.shard && node.id != id && node.me == node.id;
+            for to in self.machines(|node| is_meant(node) && receivers.contains(&node.id.replica)) {
+                self.send(0, from, to, &message);
+            }
+        }
+        self.at(wait, Event::Improvise { node: from });
+        Ok(())
+    }
+
+    /// The rogue shard signs its next header, and sends it to some replicas.
+    pub(super) fn forge(&mut self) {
+        let Some(rogue) = self.rogue.as_mut().filter(|_| self.idle_at.is_none()) else { return };
+        let (shard, wait) = (rogue.shard, rogue.pause(&mut self.random));
+        let bundle = rogue.forge(&self.shape, self.now, &mut self.random);
+        self.watch.forges(&bundle);
+        self.count("forged header");
+        let (from, share) = (self.machines(|node| node.id.shard == shard)[0], self.random.pick(&[300, 600, 1_000]));
+        let receivers = self.machines(|node| node.id.shard == bundle.destination && node.me == node.id);
+        let message = Rc::new(Message::Credits(Box::new(bundle)));
+        for to in receivers {
+            if self.random.chance(share) {
+                self.send(0, from, to, &message);
+            }
+        }
+        self.at(wait, Event::Forge);
     }
 
     /// A liar has received a message, and may send something to all that no honest replica could send yet.
@@ -28,7 +88,10 @@ impl World {
         let Some(liar) = &self.nodes[from].liar else { return };
         let Some((wait, message)) = liar.run_ahead(heard, self.now, &mut self.random) else { return };
         self.count(Lie::Early.name());
-        for to in self.machines(|node| node.me == node.id).into_iter().filter(|to| *to != from) {
+        let shard = self.nodes[from].id.shard;
+        for to in
+            self.machines(|node| node.me == node.id && node.id.shard == shard).into_iter().filter(|to| *to != from)
+        {
             self.send(wait, from, to, &message);
         }
     }
@@ -69,7 +132,7 @@ impl World {
     /// Those who only held back become honest if there are more liars than the committee bears.
     pub(super) fn repent(&mut self) {
         let committee = &self.shape.network.committees[0];
-        if self.watch.liars.len() <= committee.size() - committee.quorum() {
+        if self.faults.liars <= committee.size() - committee.quorum() {
             return;
         }
         for node in &mut self.nodes {

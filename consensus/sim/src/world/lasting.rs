@@ -2,7 +2,6 @@
 
 use super::*;
 use crate::keys;
-use crate::run::certified_min;
 use smt_ledger::objects::built_in;
 
 const DAY_US: i64 = 86_400_000_000;
@@ -30,6 +29,25 @@ impl World {
             let delay = self.lasting.below(self.faults.wrong_clock);
             self.at(delay, Event::SpoilClock);
         }
+        if self.faults.leap > 0 {
+            let (delay, shard) =
+                (self.lasting.below((self.end - self.now) / 2), self.lasting.pick(&self.honest_shards()));
+            self.at(delay, Event::Leap { shard });
+        }
+    }
+
+    /// All clocks of a shard leap ahead together, so nobody notices. Some seconds later they are corrected.
+    pub(super) fn leap(&mut self, shard: ShardAddress) {
+        let length = self.lasting.between(1_000_000, 4_000_000);
+        for node in self.machines(|node| node.id.shard == shard) {
+            self.nodes[node].wrong_us = self.faults.leap.cast_signed();
+            self.arm(node);
+            self.at(length, Event::CorrectClock { node });
+        }
+        self.pace.leap = Some((shard, self.now + length));
+        self.watch.leapt = Some(shard);
+        self.count("all clocks of a shard ahead");
+        self.note(|_| format!("all clocks of shard {shard} leap ahead"));
     }
 
     pub(super) fn link_delay(&self, from: usize, to: usize) -> u64 {
@@ -97,7 +115,7 @@ impl World {
     /// The planned time of faults is over. An outage may follow, and then they end.
     pub(super) fn outage(&mut self) {
         let planned = self.end - START_US;
-        let is_idle = (self.watch.certified.len() as u64) < certified_min(planned / 1_000_000);
+        let is_idle = (self.watch.certified.len() as u64) < self.certified_min;
         if is_idle && self.now - START_US < planned * STRETCH_MAX {
             return self.at(1_000_000, Event::Outage);
         }
@@ -112,7 +130,7 @@ impl World {
             None => {}
             Some((Outage::Kinds(kinds), _)) => self.lost_kinds = kinds,
             Some((Outage::Quorum, _)) => {
-                let shard = self.lasting.pick(&self.shape.shards);
+                let shard = self.lasting.pick(&self.honest_shards());
                 let members = self.machines(|node| node.id.shard == shard);
                 let spared = self.lasting.pick(&members);
                 members.into_iter().filter(|node| *node != spared).for_each(|node| self.stop(node, length));

@@ -27,7 +27,7 @@ impl World {
 
     /// What has not come to its end yet.
     pub(super) fn open(&self) -> Option<String> {
-        for (number, shard) in self.shape.shards.iter().enumerate() {
+        for (number, shard) in self.honest_shards().iter().enumerate() {
             let epoch = self.watch.model.epoch(*shard);
             if epoch.0 < self.calm_epochs[number].0 + 2 {
                 return Some(format!("shard {shard} stands at epoch {epoch}"));
@@ -40,7 +40,9 @@ impl World {
                 return Some(format!("{} has executed cut {} of {epoch}", node.id, replica.decided()));
             }
         }
-        if let Some((from, to)) = self.watch.model.in_flight().first() {
+        let is_due =
+            |(_, to): &(ShardAddress, ShardAddress)| self.watch.rogue != Some(*to) && !self.watch.is_inflated();
+        if let Some((from, to)) = self.watch.model.in_flight().into_iter().find(is_due) {
             return Some(format!("credits from {from} to {to} are in flight"));
         }
         if let Some(open) = self.open_seats().or_else(|| self.open_calls()).or_else(|| self.open_tasks()) {
@@ -59,10 +61,11 @@ impl World {
                 ));
             }
         }
-        let lost =
-            self.watch.certified.iter().find(|(slot, id)| {
-                !self.watch.model.voids.contains_key(slot) && !self.watch.model.joined.contains_key(id)
-            });
+        // After a rival has won an earlier slot, the payer may lack the money for a certified payment.
+        let lost = self.watch.certified.iter().find(|(slot, id)| {
+            let (next, balance) = self.watch.spendable(&slot.payer);
+            slot.seq.0 == next && self.watch.payments[id].payment.amount <= balance
+        });
         lost.map(|(slot, id)| format!("{id} at {} of {:?} is certified and in no cut", slot.seq, slot.payer))
     }
 

@@ -1,4 +1,4 @@
-//! Invariants 22 to 24: shards keep to the wall clock, do not cut too often, and recover soon after a fault.
+//! Invariants 22 to 24 and 29: shards keep to the wall clock, do not cut too often, recover soon after a fault, and can always report.
 
 use super::*;
 use smt_consensus::archive;
@@ -8,6 +8,7 @@ use smt_types::cut::{CutVote, Phase};
 
 const TIME: &str = "22 time stays near";
 const RATE: &str = "23 cuts keep their pace";
+const REPORTS: &str = "29 a report always fits";
 const RECOVERY: &str = "24 recovery is quick";
 
 /// Seconds over which cuts are counted, and how many there may be: two a second where clocks differ, and early ones.
@@ -20,26 +21,35 @@ const RECOVERY_S: u64 = 15;
 /// Seconds more for each liar: as a proposer or a sequencer it costs a timeout that the faults have made long.
 const LIAR_S: u64 = 10;
 
+/// Seconds more where a replica that is needed fetches hundreds of entries one by one.
+const FETCHING_S: u64 = 90;
+
 /// What the world remembers to judge the pace of its shards.
 pub(super) struct Pace {
     /// For each shard its newest cut at each of the last looks, and when it last made one.
     epochs: Vec<(VecDeque<Epoch>, u64)>,
     /// Where the logs of proposed values end.
     log_ends: BTreeMap<Digest, LogPoint>,
+    /// The shard whose clocks have all leapt ahead, and when they are corrected.
+    pub(super) leap: Option<(ShardAddress, u64)>,
 }
 
 impl Pace {
     pub(super) fn new(shape: &Shape) -> Pace {
-        Pace { epochs: vec![(VecDeque::from([Epoch(0)]), START_US); shape.shards.len()], log_ends: BTreeMap::new() }
+        Pace {
+            epochs: vec![(VecDeque::from([Epoch(0)]), START_US); shape.shards.len()],
+            log_ends: BTreeMap::new(),
+            leap: None,
+        }
     }
 }
 
 impl World {
     /// Called once a second.
     pub(super) fn keeps_pace(&mut self) -> Result<(), Broken> {
-        let calm_s = self.calm.then(|| (self.now - self.end) / 1_000_000);
+        let calm_s = (self.calm && self.idle_at.is_none()).then(|| (self.now - self.end) / 1_000_000);
         let mut waiting = self.open_calls();
-        for (shard, (epochs, moved_at)) in self.shape.shards.iter().zip(&mut self.pace.epochs) {
+        for (shard, (epochs, moved_at)) in self.honest_shards().iter().zip(&mut self.pace.epochs) {
             let epoch = self.watch.model.epoch(*shard);
             if epochs.back() != Some(&epoch) {
                 *moved_at = self.now;
@@ -55,9 +65,9 @@ impl World {
         }
         if let Some((seconds, what)) = calm_s.zip(waiting) {
             self.counts.recovery_s = seconds;
-            let allowed = RECOVERY_S + LIAR_S * self.watch.liars.len().min(2) as u64;
-            let is_in_time = seconds < allowed || self.faults.fetches_slowly();
-            hold!(RECOVERY, is_in_time, "{seconds} s after the end of faults, {what}");
+            let fetching = if self.faults.fetches_slowly() { FETCHING_S } else { 0 };
+            let allowed = RECOVERY_S + LIAR_S * self.faults.liars.min(2) as u64 + fetching;
+            hold!(RECOVERY, seconds < allowed, "{seconds} s after the end of faults, {what}");
         }
         Ok(())
     }
@@ -71,6 +81,11 @@ impl World {
                 proposal.value.dense
             }
             _ if self.watch.liars.contains(&id) => return Ok(()),
+            Message::Report(report) => {
+                let (listed, room) = (report.bits.len(), self.params().window_batches);
+                hold!(REPORTS, listed <= room, "{id} has to report {listed} batches, and a report has room for {room}");
+                return Ok(());
+            }
             Message::CutVote(vote) => return self.rests_on_stored_proof(node, vote),
             Message::Batch(batch, _) if batch.header.gateway == id.replica => batch.header.dense,
             Message::Entry(entry, _) if entry.signed.header.sequencer == id.replica => entry.signed.header.dense,
@@ -78,7 +93,13 @@ impl World {
         };
         // An honest clock may be ahead of the others, a liar ahead of that, and a closing cut adds a round.
         let wrong = if self.faults.wrong_clock > 0 { MAX_DRIFT_US } else { 0 };
-        let ahead = dense.time_us.saturating_sub(self.now);
+        // After a leap, the time of a shard advances more slowly than the true time.
+        let leap = self
+            .pace
+            .leap
+            .filter(|(shard, _)| *shard == id.shard)
+            .map_or(0, |(_, ended_at)| self.faults.leap.saturating_sub(self.now.saturating_sub(ended_at) / 8));
+        let ahead = dense.time_us.saturating_sub(self.now + leap);
         let is_near = ahead <= self.faults.skew + wrong + MAX_DRIFT_US + 1_100_000;
         hold!(TIME, is_near, "{id} stamps its {} {ahead} µs ahead", message.kind());
         Ok(())

@@ -7,11 +7,14 @@ use smt_consensus::prune::Horizon;
 const MARGIN: u64 = 3;
 
 impl World {
-    /// Deletes what nobody needs any more, at a replica that the seed draws; now and then not all of it.
+    /// Deletes what nobody needs any more, at a replica that the seed draws, or with small limits at all of them. Now and then some is left.
     pub(super) fn prune(&mut self) {
         let Some(retained) = self.faults.retained else { return };
-        let replicas: Vec<&Replica<ShardLedger>> = self.nodes.iter().filter_map(|node| node.replica.as_ref()).collect();
-        if replicas.len() < self.machines(|node| !node.is_gone).len() || self.expects_newcomers() {
+        // An improviser's replica can fall behind for good, and no shard needs it.
+        let counts = |node: &Node| !node.is_gone && node.improviser.is_none();
+        let replicas: Vec<&Replica<ShardLedger>> =
+            self.nodes.iter().filter(|node| counts(node)).filter_map(|node| node.replica.as_ref()).collect();
+        if replicas.len() < self.machines(counts).len() || self.expects_newcomers() {
             return;
         }
         // By shard: the newest cut of its slowest replica.
@@ -20,7 +23,13 @@ impl World {
             let known = needed.entry(replica.me().shard).or_insert(replica.decided());
             *known = replica.decided().min(*known);
         }
-        let node = self.pruning.index(self.nodes.len());
+        let one = self.pruning.index(self.nodes.len());
+        for node in if self.faults.small.is_some() { self.machines(counts) } else { vec![one] } {
+            self.prune_at(node, &needed, retained);
+        }
+    }
+
+    fn prune_at(&mut self, node: usize, needed: &BTreeMap<ShardAddress, Epoch>, retained: u64) {
         let slices = self.pruning.pick(&[1, 3, usize::MAX]);
         let Node { id, store, pruner, .. } = &mut self.nodes[node];
         let old = |shard: ShardAddress| {

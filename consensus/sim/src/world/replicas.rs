@@ -11,7 +11,16 @@ impl World {
         let Faults { batch_max, answer_wait: answer_wait_us, cut_slice, answer_bytes, .. } = self.faults;
         // Where entries are fetched quickly, replicas that are behind also run out of memory for them.
         let backlog_bytes = if answer_bytes < 1 << 20 { usize::MAX } else { 64 << 10 };
-        Params { batch_max, answer_wait_us, cut_slice, answer_bytes, backlog_bytes, ..Params::default() }
+        let params = Params { batch_max, answer_wait_us, cut_slice, answer_bytes, backlog_bytes, ..Params::default() };
+        let Some(small) = self.faults.small else { return params };
+        Params {
+            window_batches: small.batches * self.shape.replicas,
+            window_payments: small.payments * self.shape.replicas,
+            keep_open_us: small.keep_open_us,
+            cut_credits: small.credits,
+            hold_max: small.queue,
+            ..params
+        }
     }
 
     pub(super) fn restart(&mut self, node: usize, life: u64) -> Result<(), Broken> {

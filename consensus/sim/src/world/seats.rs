@@ -66,10 +66,11 @@ impl World {
         if !self.expects_newcomers() {
             return;
         }
+        let shards = self.honest_shards();
         let Operators { random, awaited, .. } = &mut self.operators;
         let wait = random.pick(&[100_000, 1_000_000, 4_000_000]);
         let replica = ReplicaIndex(random.index(self.shape.replicas) as u8);
-        let seat = NodeId { shard: random.pick(&self.shape.shards), replica };
+        let seat = NodeId { shard: random.pick(&shards), replica };
         let reason = match random.pick(&[Reason::Wiped, Reason::Wiped, Reason::Rotated, Reason::Moved]) {
             reason if self.watch.liars.is_empty() => reason,
             // Liars use up what the committee bears.
@@ -77,7 +78,7 @@ impl World {
             _ => Reason::Rotated,
         };
         // Beyond what the committee bears, the shard goes on only if liars become honest again. One without a store cannot.
-        let is_needed = reason == Reason::Wiped && self.watch.liars.len() > self.shape.network.committees[0].liars();
+        let is_needed = reason == Reason::Wiped && self.faults.liars > self.shape.network.committees[0].liars();
         if !awaited.contains_key(&seat.shard) && !is_needed {
             self.begin_change(seat, reason);
         }
@@ -111,7 +112,7 @@ impl World {
 
     /// One shard after another takes up the newest rules.
     pub(super) fn upgrade(&mut self) {
-        for shard in self.shape.shards.clone() {
+        for shard in self.honest_shards() {
             self.approve_in(shard, Reconfiguration::Rules(Rules::NEWEST));
         }
     }

@@ -75,12 +75,15 @@ impl World {
         }
         let (kind, text) = (message.kind(), self.log.is_some().then(|| brief(&message)));
         self.run_ahead(to, &message);
+        if let Some(improviser) = &mut self.nodes[to].improviser {
+            improviser.hear(&message);
+        }
         let heard = match &mut self.nodes[to].liar {
             Some(liar) => liar.hear(&message),
             None => Some(Rc::unwrap_or_clone(message)),
         };
         let Some(heard) = heard else { return Ok(()) };
-        let is_liar = self.watch.liars.contains(&from);
+        let is_liar = self.watch.liars.contains(&from) || self.watch.rogue == Some(from.shard);
         match self.nodes[to].machine.gate.message(from, heard) {
             Ok(verified) => {
                 self.note(|w| format!("{} <- {from}: {}", w.nodes[to].me, text.unwrap_or_default()));
@@ -121,12 +124,19 @@ impl World {
 
     pub(super) fn burst(&mut self, client: usize) {
         let sent = if self.is_ending {
+            self.clients[client].repent(&self.shape, &mut self.watch, &mut self.random);
             self.clients[client].again(&self.shape, &self.watch, &mut self.random, 4)
         } else {
             self.clients[client].burst(&self.shape, &self.faults, &mut self.watch, &mut self.random)
         };
         for (gateway, payment) in sent {
             let to = self.index_of(gateway);
+            if let Some(improviser) = &mut self.nodes[to].improviser {
+                improviser.learn(&payment);
+                if self.clients[client].is_wild {
+                    continue;
+                }
+            }
             let delay = self.random.between(100, 5_000);
             self.at(delay, Event::Submit { to, payment: Box::new(payment) });
         }
