@@ -11,7 +11,7 @@ use crate::ports::{Column, Write};
 use smt_types::credit::{Channel, Credit};
 use smt_types::cut::Decision;
 use smt_types::header::{CertifiedHeader, LinkChanges};
-use smt_types::{Digest, Epoch, ReplicaIndex, ShardAddress};
+use smt_types::{Epoch, ReplicaIndex, ShardAddress};
 
 /// Rows for the cut of `decision`, whose header is `certified`, in the store of replica `me`, whose newest cut is that of `before`.
 /// `links`: all channels of the shard then, ascending by peer.
@@ -42,7 +42,7 @@ pub fn cut(
     }
     for link in links.0.iter().filter(|link| link.received.count > 0) {
         // Nothing is held beyond what is consumed; the source is asked for the rest.
-        let tip: (Channel, (Epoch, Digest)) = (link.received, (Epoch(0), Digest::ZERO));
+        let tip = (link.received, Epoch(0));
         writes.push(archive::put(Column::InboxTip, archive::shard_key(link.peer), &tip));
     }
     writes

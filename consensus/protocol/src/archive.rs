@@ -15,7 +15,7 @@ use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::vote::{Applied, Certificate, Vote};
 use smt_types::{
     Address, BatchNumber, Canonical, Committee, CutValue, Digest, Epoch, HandOver, OperationId, PaymentId,
-    ReplicaIndex, Seq, ShardAddress, Succession, View,
+    ReplicaIndex, Seq, ShardAddress, SignedPayment, Slot, Succession, View,
 };
 use std::sync::Arc;
 
@@ -83,6 +83,11 @@ pub fn applied_key(header: &Digest, replica: ReplicaIndex) -> Vec<u8> {
     let mut key = header.0.to_vec();
     key.push(replica.0);
     key
+}
+
+/// Key of a slot. Those of one payer begin with its address, and ascend by seq.
+pub(crate) fn slot_key(slot: &Slot) -> Vec<u8> {
+    [&slot.payer.0[..], &slot.seq.0.to_be_bytes()].concat()
 }
 
 /// Key of a shard.
@@ -236,6 +241,17 @@ pub fn evidence(reader: &dyn Reader) -> Vec<(Evidence, ReplicaIndex)> {
 #[must_use]
 pub fn batch(reader: &dyn Reader, header: &Digest) -> Option<StoredBatch> {
     get(reader, Column::Batch, &header.0)
+}
+
+/// The payment of a sleeping lock.
+pub(crate) fn lock(reader: &dyn Reader, slot: &Slot) -> Option<SignedPayment> {
+    get(reader, Column::Lock, &slot_key(slot))
+}
+
+/// The first slot from `from` on that has a sleeping lock, of this payer or a later one.
+pub(crate) fn next_lock(reader: &dyn Reader, from: &Slot) -> Option<Slot> {
+    let (key, _) = reader.range(Column::Lock, &[], &slot_key(from), 1).pop()?;
+    Some(Slot { payer: Address(*key.first_chunk()?), seq: Seq(number_of(&key)?) })
 }
 
 /// Whether a batch is stored.
@@ -592,19 +608,20 @@ pub fn is_fetched(reader: &dyn Reader, epoch: Epoch) -> bool {
 /// store was lost. A store that was lost, or restored from a copy, has deleted less, or has the gap of a fetched state there.
 #[must_use]
 pub(crate) fn was_deleted(reader: &dyn Reader, epoch: Epoch) -> bool {
-    is_gone(reader, epoch, thinned(reader))
+    epoch < thinned(reader) && !is_in_gap(reader, epoch)
 }
 
-/// The same for records of a batch that was live in `epoch`.
+/// The same for an applied record that names this open epoch.
 #[must_use]
-pub(crate) fn was_batch_deleted(reader: &dyn Reader, epoch: Epoch) -> bool {
-    is_gone(reader, epoch, pruned(reader))
+pub(crate) fn was_applied_deleted(reader: &dyn Reader, open_epoch: Epoch) -> bool {
+    // A replica that has reported names the second epoch after its newest cut, and the batch may be deleted together with that cut.
+    Epoch(open_epoch.0.saturating_sub(2)) < pruned(reader) && !is_in_gap(reader, open_epoch)
 }
 
-fn is_gone(reader: &dyn Reader, epoch: Epoch, first: Epoch) -> bool {
+/// Whether this store cannot have signed a record that names `epoch`, because it has skipped that epoch by fetching a state.
+fn is_in_gap(reader: &dyn Reader, epoch: Epoch) -> bool {
     // What is signed after a cut may name the second epoch after it.
-    let is_own = |(before, fetched): (Epoch, Epoch)| epoch.0 <= before.0.saturating_add(2) || epoch > fetched;
-    epoch < first && gaps(reader).all(is_own)
+    gaps(reader).any(|(before, fetched)| epoch.0 > before.0.saturating_add(2) && epoch <= fetched)
 }
 
 /// The own signed header of an epoch.

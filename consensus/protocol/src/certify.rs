@@ -5,10 +5,11 @@
 //! | [`pool`] | the gateway's queue |
 //! | [`gateway`] | admission, making batches, sending them again |
 //! | [`thrifty`] | asking one voter of a triad alone |
-//! | [`voter`] | the answer to a batch, and locks |
+//! | [`voter`] | the answer to a batch |
+//! | [`locks`] | locks that get no certificate: they sleep on disk, or their payments are batched again |
 //! | [`settle`] | certificates, applying, applied records, finality |
 //! | [`contest`] | slots at which a payer signed two payments; the cut decides them ([`crate::epoch`]) |
-//! | [`forget`] | when a batch leaves the live window, and rebuilding the window at a start |
+//! | [`forget`] | when a batch leaves the window, guests, and rebuilding the window at a start |
 //! | [`closed`] | what is left of batches when their committee has closed |
 //!
 //! Every vote, applied record and batch is written with `sync` in the step that sends it.
@@ -17,6 +18,7 @@ pub(crate) mod closed;
 pub(crate) mod contest;
 pub(crate) mod forget;
 pub(crate) mod gateway;
+pub(crate) mod locks;
 pub(crate) mod pool;
 pub(crate) mod settle;
 pub(crate) mod thrifty;
@@ -37,10 +39,30 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 /// Where a payment is: (header digest, index).
 pub(crate) type Position = (Digest, u16);
 
-/// A batch in the live window: until cuts have passed all its slots.
+/// Why a batch is in memory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Place {
+    /// It has one of its gateway's places in the window. Payments are voted on and applied only through such batches, so a report fits.
+    Window,
+    /// It has found no place, and is here only so that the cut of this epoch can be checked and executed.
+    Guest(Epoch),
+}
+
+/// Whether the cut under way names a batch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Need {
+    None,
+    /// A report or a proposal does, which proves nothing.
+    Claimed,
+    /// The decided value does.
+    Decided,
+}
+
+/// A *live* batch: one that is in memory.
 #[derive(Clone, Debug)]
 pub(crate) struct BatchState {
     pub(crate) batch: Batch,
+    pub(crate) place: Place,
     /// Ids and slots of the payments, computed once.
     pub(crate) ids: Vec<PaymentId>,
     pub(crate) slots: Vec<Slot>,
@@ -62,11 +84,9 @@ pub(crate) struct BatchState {
     pub(crate) applied_here: Bitmap,
     /// Bits with q applied records.
     pub(crate) finals: Bitmap,
-    /// Bits whose slots are locked by the vote on this batch; of several batches with one payment, the newest. And how often a certificate has
-    /// been sought for them.
+    /// Bits that this replica has accepted. Their slots are locked.
     pub(crate) locked: Bitmap,
-    pub(crate) relocks: u32,
-    /// This replica has voted, or never will: another batch has the number.
+    /// This replica has voted, or never will: the batch is a guest, or another one has its number.
     pub(crate) voted: bool,
     /// Certified bits that have been sent out from here.
     pub(crate) sent: Bitmap,
@@ -85,12 +105,13 @@ pub(crate) struct BatchState {
 }
 
 impl BatchState {
-    pub(crate) fn new(now: u64, batch: Batch) -> BatchState {
+    pub(crate) fn new(now: u64, batch: Batch, place: Place) -> BatchState {
         let count = batch.header.count;
         let ids = batch.payments.iter().map(|p| p.payment.id()).collect();
         let slots = batch.payments.iter().map(|p| p.payment.slot()).collect();
         BatchState {
             batch,
+            place,
             ids,
             slots,
             votes: BTreeMap::new(),
@@ -104,8 +125,7 @@ impl BatchState {
             applied_here: Bitmap::zeros(count),
             finals: Bitmap::zeros(count),
             locked: Bitmap::zeros(count),
-            relocks: 0,
-            voted: false,
+            voted: place != Place::Window,
             sent: Bitmap::zeros(count),
             returned: false,
             since: now,
@@ -125,9 +145,10 @@ impl BatchState {
         !bits.without(&self.certified).without(&self.applied_here).is_empty()
     }
 
-    /// The certified bits whose payments are applied here.
+    /// The certified bits whose payments are applied here. No report lists a guest, so of its payments only those in cuts count.
     pub(crate) fn applied_bits(&self) -> Bitmap {
-        self.certified.both(&self.applied_here)
+        let bits = self.certified.both(&self.applied_here);
+        if self.place == Place::Window { bits } else { bits.both(&self.passed) }
     }
 
     /// The payment at `index`, with its hashes.
@@ -162,7 +183,7 @@ impl BatchState {
 pub(crate) struct SlotState {
     /// The payment this replica has voted for.
     pub(crate) lock: Option<PaymentId>,
-    /// The payment that has a certificate, and where.
+    /// The payment that has a certificate in the window or is in a cut, and where.
     pub(crate) certified: Option<PaymentId>,
     pub(crate) certified_at: Option<Position>,
     /// The payment applied here.
@@ -251,8 +272,8 @@ pub(crate) struct Certify {
     pub(crate) rivals: BTreeMap<Slot, Vec<SignedPayment>>,
     /// Contested slots that own reports for the next cut list: no votes and nothing applied there until then.
     pub(crate) frozen: BTreeSet<Slot>,
-    /// Slots that cuts have settled for a payment that is in no cut yet.
-    pub(crate) settled: BTreeMap<Slot, PaymentId>,
+    /// Payers with locks that have got no certificate in time.
+    pub(crate) locks: locks::Locks,
     /// Batches that a cut has listed (for a planted bug only).
     pub(crate) listed: BTreeSet<Digest>,
 }
@@ -271,14 +292,15 @@ impl Certify {
         state.applied.values().any(|record| state.lacks(&record.bits)) || !state.locked.is_subset(&state.certified)
     }
 
-    /// A batch and index where `id` is certified.
+    /// A batch in the window and an index where `id` is certified.
     pub(crate) fn certified_position(&self, slot: &Slot, id: &PaymentId) -> Option<Position> {
         let entry = self.slots.get(slot)?;
         let newest =
             entry.certified_at.filter(|(digest, _)| entry.certified == Some(*id) && self.batches.contains_key(digest));
         newest.or_else(|| {
             entry.positions.iter().find_map(|(other, digest, index)| {
-                let here = other == id && self.batches.get(digest).is_some_and(|state| state.certified.get(*index));
+                let is_certified = |state: &BatchState| state.place == Place::Window && state.certified.get(*index);
+                let here = other == id && self.batches.get(digest).is_some_and(is_certified);
                 here.then_some((*digest, *index))
             })
         })

@@ -3,9 +3,9 @@
 //! There is one way in, [`Clocks::merge`], and it takes only a [`Checked`] stamp. So no message and no stored record can move a clock further
 //! ahead than the other replicas accept.
 //!
-//! Every limit is a fixed distance from the wall clock. The shard's own time counts only where it is ahead of that already, because all wall
-//! clocks were set back. A stamp may then exceed it by [`STEP_US`]. That is far less than the time between two cuts, so the wall clock catches
-//! up whatever a liar does.
+//! Every limit is a fixed distance from the wall clock. The shard's own time counts only where it is ahead of that already, because the wall
+//! clocks of a quorum were wrong. It must not go back then, and calls need it to go on. So it advances at half speed, one step with each cut,
+//! and a liar can raise that to three quarters at most. Any other stamp may exceed it by [`STEP_US`]. The wall clock therefore catches up.
 
 use crate::planted::{Bug, planted};
 use smt_types::clock::MAX_DRIFT_US;
@@ -58,13 +58,11 @@ pub(crate) struct Checked(Stamp);
 pub(crate) enum Limit {
     /// To vote for a batch or an entry.
     Vote,
-    /// To merge another replica's stamp: half as far, so that the others still vote for what this replica stamps next.
+    /// To merge another replica's stamp, or adopt that of another shard: half as far, so that the others still vote for what this replica stamps next.
     Merge,
     /// To merge what this replica has signed or accepted itself. Beyond that, its wall clock was wrong at the time.
     Own,
-    /// To take credits under another shard's header.
-    Credits,
-    /// To join a report with these causes. An honest report carries their stamp, or one of the past.
+    /// To join a report with these causes. An honest report carries their stamp, one of the past, or one that it could adopt from another shard.
     Report(Stamp),
     /// To prepare a value with these causes.
     Value(Stamp),
@@ -77,16 +75,17 @@ pub(crate) struct Clocks {
     hybrid: HybridClock,
     /// The highest stamp known that a quorum of this shard has signed for a cut.
     agreed_us: u64,
-    /// Wall time of the newest executed cut, and of the newest one at the start, in microseconds.
+    /// The time in the stamp of the newest executed cut, and when this replica executed it or started, in microseconds.
     cut_us: u64,
-    start_cut_us: u64,
+    executed_at: u64,
+    epoch_us: u64,
 }
 
 impl Clocks {
     /// Clocks of a replica whose newest cut has the time `cut_us`.
-    pub(crate) fn new(node: NodeId, cut_us: u64) -> Clocks {
+    pub(crate) fn new(node: NodeId, cut_us: u64, epoch_us: u64) -> Clocks {
         let hybrid = HybridClock::new(node.shard.index(), node.replica.0);
-        Clocks { lamport: Lamport(0), hybrid, agreed_us: cut_us, cut_us, start_cut_us: cut_us }
+        Clocks { lamport: Lamport(0), hybrid, agreed_us: cut_us, cut_us, executed_at: 0, epoch_us }
     }
 
     /// The replica has got a seat, or lost it.
@@ -104,6 +103,18 @@ impl Clocks {
     /// Wall time of the newest executed cut, microseconds.
     pub(crate) fn cut_us(&self) -> u64 {
         self.cut_us
+    }
+
+    /// The time of the newest cut, plus so many quarters of the time that has passed since. At most one epoch counts, so that replicas agree
+    /// soon after a start.
+    fn paced_us(&self, now: u64, quarters: u64) -> u64 {
+        let passed_us = now.saturating_sub(self.executed_at).min(self.epoch_us);
+        self.cut_us.saturating_add((passed_us / 4).saturating_mul(quarters))
+    }
+
+    /// What a proposer stamps its value above, whatever its wall clock says.
+    pub(crate) fn least_next_cut(&self, now: u64) -> Stamp {
+        Stamp::at(self.paced_us(now, if planted(Bug::TimeStandsStill) { 0 } else { 2 }))
     }
 
     /// The next stamp. `None` at the end of all numbers.
@@ -124,16 +135,14 @@ impl Clocks {
     /// The stamp, unless it is too far ahead.
     pub(crate) fn check(&self, now: u64, limit: Limit, stamp: Stamp) -> Option<Checked> {
         let step = if planted(Bug::MovingClockLimit) { MAX_DRIFT_US } else { STEP_US };
-        let (wall_us, drift_us, causes_us, step_us) = match limit {
-            Limit::Vote => (now, MAX_DRIFT_US, 0, step),
-            Limit::Merge => (now, MAX_DRIFT_US / 2, 0, step / 2),
-            Limit::Own => (now, 3 * MAX_DRIFT_US, 0, step),
-            // If the clocks of all shards were set back, their times stand still, each at another point.
-            Limit::Credits => (now.max(self.start_cut_us), MAX_DRIFT_US, 0, step),
-            Limit::Report(causes) => (now, 0, causes.height(), step / 2),
-            Limit::Value(causes) => (now, MAX_DRIFT_US, causes.height(), step),
+        let (drift_us, causes_us, step_us) = match limit {
+            Limit::Vote => (MAX_DRIFT_US, 0, step),
+            Limit::Merge => (MAX_DRIFT_US / 2, 0, step / 2),
+            Limit::Own => (3 * MAX_DRIFT_US, 0, step),
+            Limit::Report(causes) => (MAX_DRIFT_US / 2, causes.height(), step / 2),
+            Limit::Value(causes) => (MAX_DRIFT_US, causes.height().max(self.paced_us(now, 3)), step),
         };
-        let latest = wall_us.saturating_add(drift_us).max(self.agreed_us.max(causes_us).saturating_add(step_us));
+        let latest = now.saturating_add(drift_us).max(self.agreed_us.max(causes_us).saturating_add(step_us));
         (stamp.height() <= latest).then_some(Checked(stamp))
     }
 
@@ -161,17 +170,11 @@ impl Clocks {
         self.agreed_us = self.agreed_us.max(Stamp::new(header.lamport, header.dense).height());
     }
 
-    /// A cut has been executed.
-    pub(crate) fn execute(&mut self, decision: &Decision) {
+    /// A cut has been executed, or is the newest one in the store at a start.
+    pub(crate) fn execute(&mut self, now: u64, decision: &Decision) {
         let checked = self.see_decision(decision);
         self.merge(checked);
-        self.cut_us = decision.value.dense.time_us;
-    }
-
-    /// After a start: the newest cut in the store.
-    pub(crate) fn restore(&mut self, decision: &Decision) {
-        self.execute(decision);
-        self.start_cut_us = self.cut_us;
+        (self.cut_us, self.executed_at) = (decision.value.dense.time_us, now);
     }
 }
 
@@ -184,7 +187,7 @@ mod tests {
     const DAY_US: u64 = 86_400_000_000;
 
     fn clocks(cut_us: u64) -> Clocks {
-        Clocks::new(NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(1) }, cut_us)
+        Clocks::new(NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(1) }, cut_us, 1_000_000)
     }
 
     fn at(time_us: u64) -> Stamp {
@@ -198,8 +201,7 @@ mod tests {
             (Limit::Vote, 5_000_000),
             (Limit::Merge, 2_500_000),
             (Limit::Own, 15_000_000),
-            (Limit::Credits, 5_000_000),
-            (Limit::Report(none), 0),
+            (Limit::Report(none), 2_500_000),
             (Limit::Value(none), 5_000_000),
             (Limit::Report(at(NOW + DAY_US)), DAY_US + STEP_US / 2),
             (Limit::Value(at(NOW + DAY_US)), DAY_US + STEP_US),
@@ -209,6 +211,18 @@ mod tests {
                 assert_eq!(passes(at(height)), expected, "{limit:?}: time {height}");
                 assert_eq!(passes(Stamp { lamport: Lamport(height), ..none }), expected, "{limit:?}: L {height}");
             }
+        }
+    }
+
+    #[test]
+    fn a_time_that_is_ahead_advances_more_slowly_than_the_wall_clock() {
+        let clocks = Clocks { executed_at: NOW, ..clocks(NOW + DAY_US) };
+        for (passed_us, least_us, most_us) in [(0, 0, 0), (400_000, 200_000, 300_000), (DAY_US / 2, 500_000, 750_000)] {
+            assert_eq!(clocks.least_next_cut(NOW + passed_us), Stamp::at(NOW + DAY_US + least_us));
+            let passes = |step_us| {
+                clocks.check(NOW + passed_us, Limit::Value(Stamp::default()), at(NOW + DAY_US + step_us)).is_some()
+            };
+            assert!(passes(most_us + STEP_US) && !passes(most_us + STEP_US + 1), "{passed_us}");
         }
     }
 

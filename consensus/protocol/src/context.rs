@@ -10,6 +10,7 @@ use crate::ports::{Column, Ledger, Reader, Write};
 use crate::timeouts::{RoundTrip, RoundTrips, Wait};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId};
+use smt_types::report::Report;
 use smt_types::{BatchNumber, Bounded, Committee, Digest, Epoch, ReplicaIndex, Signer, Slot, Succession, View};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -65,6 +66,11 @@ impl Identity {
     /// Each member's part of a limit of the shard.
     pub(crate) fn share_of(&self, whole: usize) -> usize {
         whole.checked_div(self.committee.size()).unwrap_or(whole)
+    }
+
+    /// The batches that each gateway may have in the window. All of them together fit one report.
+    pub(crate) fn gateway_batches(&self) -> usize {
+        self.share_of(self.params.window_batches.min(Report::batches_max(self.committee.quorum())))
     }
 
     /// A wait of 75 % to 125 % of `base`: the same in every run, different for each replica and subject.
@@ -126,6 +132,8 @@ pub(crate) enum Timer {
     Waits,
     /// Locks of a batch may have no certificate yet.
     Locks(Digest),
+    /// Payments whose locks have no certificate can be queued.
+    Relock,
     /// An epoch begins.
     Epoch,
     /// A cut has announced a reconfiguration: the next one follows at once.
@@ -136,7 +144,7 @@ pub(crate) enum Timer {
     Propose,
     /// A decided cut is being executed.
     Execute,
-    /// A cut has been executed.
+    /// Batches may leave the window, because a cut has been executed or is late.
     Forget,
     /// A round of requests.
     Ask,

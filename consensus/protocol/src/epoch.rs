@@ -24,13 +24,13 @@ pub(crate) mod views;
 pub mod vote_keeper;
 
 use crate::archive;
-use crate::certify::Certify;
+use crate::certify::{Certify, Need};
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Event, Ignored};
 use crate::fetch::Missing;
 use crate::index::Owed;
-use crate::links::is_source;
+use crate::links::{Named, is_source};
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
 use crate::timeouts::Wait;
@@ -38,8 +38,10 @@ use smt_types::cut::{CutVote, Decision, Phase, Proposal};
 use smt_types::evidence::SignedHeader;
 use smt_types::header::LinkChanges;
 use smt_types::message::{Ask, Message, NodeId};
-use smt_types::report::{BatchBits, Report, SourceCount};
-use smt_types::{CutValue, Digest, Epoch, LogPoint, PaymentId, Reconfiguration, ReplicaIndex, SnapshotHeader, View};
+use smt_types::report::{BatchBits, Report};
+use smt_types::{
+    BatchNumber, CutValue, Digest, Epoch, LogPoint, PaymentId, Reconfiguration, ReplicaIndex, SnapshotHeader, View,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use vote_keeper::VoteKeeper;
 
@@ -287,17 +289,40 @@ impl EpochState {
         all.into_iter()
     }
 
-    /// Credits that the cut under way names, each with a replica that claims to hold them.
-    pub(crate) fn named_sources(&self, cx: &Cx<'_>) -> Vec<(SourceCount, Option<ReplicaIndex>)> {
-        let (value, reports) = self.under_way(cx.id);
-        let value = value.into_iter().flat_map(|value| value.consumed.iter().map(|source| (*source, None)));
-        let reported = reports.into_iter();
-        let reported = reported.flat_map(|report| report.sources.iter().map(|source| (*source, Some(report.replica))));
-        value.chain(reported).filter(|(source, _)| is_source(cx, source)).collect()
+    /// Whether the cut under way names a batch, by its [key](BatchBits::key).
+    pub(crate) fn need_for(&self, id: &Identity, key: (ReplicaIndex, BatchNumber, Digest)) -> Need {
+        let (value, reports) = self.under_way(id);
+        let mut lists = value.map(|value| &*value.bits).into_iter().chain(reports.iter().map(|report| &*report.bits));
+        match lists.any(|bits| bits.binary_search_by_key(&key, BatchBits::key).is_ok()) {
+            true if self.decision.is_some() => Need::Decided,
+            true => Need::Claimed,
+            false => Need::None,
+        }
     }
 
-    /// What this replica lacks to go on with the cut: decisions, batches as far as they are certified elsewhere, certificates of settled
-    /// slots, and signatures for its own headers.
+    /// Credits that the cut under way names: those of its value, or before there is one, those that the proposer finds in reports.
+    pub(crate) fn named_sources(&self, cx: &Cx<'_>) -> Vec<Named> {
+        let (value, reports) = self.under_way(cx.id);
+        let proposal = self.proposals.get(&self.keeper.view());
+        let mut named = Vec::new();
+        for point in value.iter().flat_map(|value| value.consumed.iter()) {
+            let is_vouched =
+                self.decision.is_some() || proposal.is_some_and(|proposal| self.vouches(cx.id, proposal, point));
+            named.push(Named { point: *point, by: None, is_vouched });
+        }
+        for report in reports.iter().filter(|_| value.is_none()) {
+            named.extend(report.sources.iter().map(|point| Named {
+                point: *point,
+                by: Some(report.replica),
+                is_vouched: false,
+            }));
+        }
+        named.retain(|named| is_source(cx, &named.point));
+        named
+    }
+
+    /// What this replica lacks to go on with the cut: decisions, batches as far as they are certified elsewhere, and signatures for its own
+    /// headers.
     pub(crate) fn missing(&self, cx: &Cx<'_>, certify: &Certify, missing: &mut Vec<Missing>) {
         let (value, reports) = self.under_way(cx.id);
         if let Some(decision) = &self.decision {
@@ -307,8 +332,8 @@ impl EpochState {
             if self.claimed > self.decided && !self.is_closed(cx.id) {
                 missing.push((Ask::Cut(self.current()), None));
             }
-            let proposed = value.into_iter().map(|value| (&value.bits, None));
-            let reported = reports.iter().map(|report| (&report.bits, Some(report.replica)));
+            let proposed = value.into_iter().map(|value| (&*value.bits, None));
+            let reported = reports.iter().map(|report| (&*report.bits, Some(report.replica)));
             for (bits, by) in reported.chain(proposed) {
                 let lacking: Vec<&BatchBits> = bits.iter().filter(|entry| !certify.holds_entry(entry)).collect();
                 // Old payments are not requested, because others may have forgotten them.
@@ -316,15 +341,7 @@ impl EpochState {
                     missing.extend(lacking.iter().map(|entry| (Ask::Batch(entry.header), by)));
                 }
             }
-            for report in reports {
-                missing.extend(certify.lacking_claims(report).map(|digest| (Ask::Batch(digest), Some(report.replica))));
-            }
         }
-        // A value that is proposed again comes without the reports that claimed these certificates.
-        let settled = certify.settled.iter().map(|(slot, id)| (*slot, *id));
-        let settled = settled.chain(value.into_iter().flat_map(|value| value.settled.iter().copied()));
-        let lacking = settled.filter(|(slot, id)| certify.certified_position(slot, id).is_none());
-        missing.extend(lacking.map(|(slot, id)| (Ask::Payment(slot, id), None)));
         let open = self.open_headers.first_key_value();
         let open = open.filter(|(_, open)| cx.now >= open.since.saturating_add(cx.wait_us(Wait::Signatures)));
         missing.extend(open.map(|(epoch, _)| (Ask::Headers(*epoch), None)));
@@ -364,9 +381,8 @@ impl EpochState {
         {
             self.decided = decided;
             self.base = decision.value.digest();
-            cx.clocks.restore(&decision);
+            cx.clocks.execute(cx.now, &decision);
             self.header = stored.header.clone();
-            certify.settled = decision.value.settled.iter().copied().collect();
             // After a closing cut, the announcement before it holds until the next committee takes over.
             let is_closing = self.header.is_closing() && self.header.is_of(&cx.id.committee);
             let announcing = if is_closing {

@@ -82,20 +82,20 @@ pub(crate) struct Fetcher {
 impl Fetcher {
     /// `by` knows more of a batch than this replica does. Returns the place for its records, if there is room for the hint.
     pub(crate) fn hint(&mut self, cx: &mut Cx<'_>, by: ReplicaIndex, batch: Digest) -> Option<&mut Early> {
-        if !self.hints.contains_key(&batch) && self.hints.values().filter(|hint| hint.by == by).count() < HINTS_OF_EACH
-        {
-            self.hints.insert(batch, Hint { by, until: cx.now.saturating_add(HINT_US), early: Early::default() });
-        }
         cx.ask_soon();
-        self.hints.get_mut(&batch).map(|hint| &mut hint.early)
+        let has_room = self.hints.values().filter(|hint| hint.by == by).count() < HINTS_OF_EACH;
+        (has_room || self.hints.contains_key(&batch)).then(|| self.expect(cx.now, by, batch))
     }
 
-    /// Whether a batch was asked for because the cut names it, or because of a certificate that `proves` it needed.
-    pub(crate) fn needs(&self, batch: &Digest, proves: impl Fn(&Certificate) -> bool) -> bool {
-        match self.hints.get(batch) {
-            Some(hint) => hint.early.certificate.as_ref().is_some_and(proves),
-            None => self.open.contains_key(&Ask::Batch(*batch)),
-        }
+    /// The same without a limit, for a certified batch that the cut under way names.
+    pub(crate) fn expect(&mut self, now: u64, by: ReplicaIndex, batch: Digest) -> &mut Early {
+        let new = || Hint { by, until: now.saturating_add(HINT_US), early: Early::default() };
+        &mut self.hints.entry(batch).or_insert_with(new).early
+    }
+
+    /// The certificate that came before a batch.
+    pub(crate) fn early_certificate(&self, batch: &Digest) -> Option<&Certificate> {
+        self.hints.get(batch)?.early.certificate.as_ref()
     }
 
     /// The records that came before a batch.
@@ -111,6 +111,11 @@ impl Fetcher {
     /// Whether `node` is the last who was asked for something.
     pub(crate) fn is_asked(&self, ask: &Ask, node: NodeId) -> bool {
         self.open.get(ask).is_some_and(|request| request.to == Some(node))
+    }
+
+    /// How many peers have been asked for something that is still missing.
+    pub(crate) fn times_asked(&self, ask: &Ask) -> usize {
+        self.open.get(ask).map_or(0, |request| request.asked)
     }
 
     pub(crate) fn heard(&mut self, replica: ReplicaIndex) {

@@ -31,6 +31,10 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
             let credits = links::credits_for(reader, here, *source, *destination, *first);
             credits.map(|batch| Message::Credits(Box::new(batch))).into_iter().collect()
         }
+        Ask::Chain { source, first, count } => {
+            let part = links::chain_part(reader, *source, *first, *count);
+            part.map(|part| Message::Chain(Box::new(part))).into_iter().collect()
+        }
         Ask::Consumed { by, of, .. } if *of == here => {
             let linked =
                 archive::remote_shards(reader).get(by).and_then(|remote| archive::header(reader, *by, remote.linked));

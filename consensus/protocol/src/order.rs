@@ -39,6 +39,7 @@ use load::entry_time;
 use log::{Link, Log, LogReport};
 use pool::Pool;
 use shares::Shares;
+use smt_types::evidence::TWO_ENTRIES;
 use smt_types::log::{Entry, LogCertificate, LogVote};
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::{Epoch, LogHead, ReplicaIndex, SignedOperation};
@@ -173,7 +174,9 @@ impl Order {
         let progress = Progress { appointed_at, final_at, waiting_since: self.waiting_since(cx), suspecting };
         let is_late =
             || suspects_from(&self.log, &progress, cx.round_trip()).is_some_and(|from| from <= self.caught_up_at(cx));
-        epoch.announced.is_some() || is_late()
+        // A sequencer that has signed two chains can keep one replica busy with replacing entries, while the others see nothing wrong.
+        let has_equivocated = cx.misbehaviour.contains(&(self.log.cut().sequencer, TWO_ENTRIES));
+        epoch.announced.is_some() || has_equivocated || is_late()
     }
 
     /// What this replica lacks of the log: what the cut under way names, or what others may have while nothing goes on here.

@@ -72,10 +72,10 @@ impl Parts {
             self.epoch.missing(cx, &self.certify, &mut missing);
             self.order.missing(cx, self.epoch.named_entries(cx), &mut missing);
         }
-        self.links.missing(cx, self.epoch.named_sources(cx), &mut missing);
+        self.links.missing(cx, &self.fetcher, &self.epoch.named_sources(cx), &mut missing);
         if let Some(holder) = self.epoch.holder() {
             let named =
-                |ask: &Ask| matches!(ask, Ask::Batch(_) | Ask::Payment(..) | Ask::Log(..) | Ask::Credits { .. });
+                |ask: &Ask| matches!(ask, Ask::Batch(_) | Ask::Log(..) | Ask::Credits { .. } | Ask::Chain { .. });
             missing.iter_mut().filter(|(ask, _)| named(ask)).for_each(|(_, by)| *by = Some(holder));
         }
         missing.extend(self.fetcher.hinted());
@@ -117,11 +117,9 @@ impl Parts {
                 self.certify.send_certificate(cx, from, &digest);
                 self.certify.send_closed_applied(cx, from, &digest);
             }
-            Ask::Payment(slot, id) => {
-                let certified = self.certify.certified_position(&slot, &id).map(|(digest, _)| digest);
-                let joined = || self.certify.index.joined(cx.reader, &id).map(|(digest, _, _)| digest);
-                if let Some(digest) = certified.or_else(joined) {
-                    self.certify.send_certificate(cx, from, &digest);
+            Ask::Chain { source, first, count } => {
+                if let Some(part) = crate::links::chain_part(cx.reader, source, first, count) {
+                    cx.send(from, Message::Chain(Box::new(part)));
                 }
             }
             Ask::Log(term, position) => self.order.answer(cx, from, term, position),

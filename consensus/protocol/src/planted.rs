@@ -36,8 +36,6 @@ pub enum Bug {
     ForgetSourceClocks,
     /// A contested slot is void although one of the joined reports does not list it.
     VoidUnlisted,
-    /// A contested slot is void although a joined report claims a certificate for it.
-    VoidCertified,
     /// A replica votes and applies at slots that its report has listed.
     IgnoreFreeze,
     /// What is missing is asked of one replica alone, again and again.
@@ -96,6 +94,22 @@ pub enum Bug {
     StormOfCuts,
     /// Progress: a replica waits out every view in silence.
     LongBackOff,
+    /// Limits: a batch stays in the window as long as it has a lock.
+    KeepLockedBatches,
+    /// Limits: a lock is lost when its batch leaves the window.
+    DropLocksWithBatches,
+    /// Limits: a certified batch enters the window even if that is full.
+    TakeEveryCertifiedBatch,
+    /// Limits: a replica retires for an applied record that it has deleted in its newest deletion, or has signed again since.
+    RetireForDeletedRecord,
+    /// Limits: a cut consumes credits of any amount.
+    ConsumeBeyondSupply,
+    /// Limits: a replica takes any credits for those that a cut names, if it holds as many.
+    CountCreditsOnly,
+    /// Clocks: the time of a shard stands still while it is ahead.
+    TimeStandsStill,
+    /// Clocks: credits wait until the wall clock has reached the stamp of their header.
+    WaitForSourceClock,
     /// Seats: the cut that announces a change closes the committee.
     CloseAtOnce,
     /// Seats: a replica signs any payment as applied after its closing report.
@@ -104,8 +118,6 @@ pub enum Bug {
     JoinForgetfulReport,
     /// Seats: votes and certificates of a closed committee come back from the store.
     CountOldCertificates,
-    /// Seats: the closing cut keeps the slots that earlier cuts have settled.
-    KeepOldSettledSlots,
     /// Seats: the closing cut announces the same change again.
     AnnounceTwice,
     /// Seats, n ≥ 4: the replaced seat has no say in the closing epoch.
@@ -116,7 +128,7 @@ pub enum Bug {
 
 impl Bug {
     /// Those that simulated networks catch.
-    pub const ALL: [Bug; 26] = [
+    pub const ALL: [Bug; 25] = [
         Bug::SkipVoteSync,
         Bug::SkipAppliedSync,
         Bug::RecomputeVote,
@@ -131,7 +143,6 @@ impl Bug {
         Bug::KeepEpochOpen,
         Bug::ForgetSourceClocks,
         Bug::VoidUnlisted,
-        Bug::VoidCertified,
         Bug::IgnoreFreeze,
         Bug::AskOneOnly,
         Bug::SkipLogSync,
@@ -157,6 +168,16 @@ impl Bug {
         Bug::LongBackOff,
     ];
 
+    /// Those that seeds with small limits catch.
+    pub const LIMITS: [Bug; 6] = [
+        Bug::KeepLockedBatches,
+        Bug::DropLocksWithBatches,
+        Bug::TakeEveryCertifiedBatch,
+        Bug::RetireForDeletedRecord,
+        Bug::ConsumeBeyondSupply,
+        Bug::CountCreditsOnly,
+    ];
+
     /// Those of the ordered log, which has a search of its own.
     pub const LOG: [Bug; 10] = [
         Bug::VoteWhileDoubting,
@@ -172,12 +193,11 @@ impl Bug {
     ];
 
     /// Those of a closing cut, which crafted schedules catch.
-    pub const SEATS: [Bug; 8] = [
+    pub const SEATS: [Bug; 7] = [
         Bug::CloseAtOnce,
         Bug::ApplyAfterClosing,
         Bug::JoinForgetfulReport,
         Bug::CountOldCertificates,
-        Bug::KeepOldSettledSlots,
         Bug::AnnounceTwice,
         Bug::LeaveOutOfNine,
         Bug::SkipClosingHeader,

@@ -36,7 +36,7 @@ pub enum Column {
     Batch = 1,
     /// (first epoch of the committee, gateway, number) big endian → header digest. Without the number → the highest one that is deleted.
     Number = 2,
-    /// header digest → (): batches not forgotten yet.
+    /// header digest → whether the batch is in the window, and not only a guest: batches not forgotten yet.
     Live = 3,
     /// header digest → certificate: all votes known. header digest ‖ index → certificate that proves more.
     Certificate = 4,
@@ -58,7 +58,7 @@ pub enum Column {
     Header = 12,
     /// (source shard, number) big endian → credit received and not consumed yet, or kept for peers.
     Inbox = 13,
-    /// source shard → (tip channel, newest header that showed credits).
+    /// source shard → (channel after the last credit held, epoch of the newest header that showed credits).
     InboxTip = 14,
     /// evidence id → (evidence, the replica it is against).
     Evidence = 15,
@@ -83,6 +83,8 @@ pub enum Column {
     HandOver = 26,
     /// (epoch big endian, payment id) → (): the rows of `Void` by epoch, so that they are found again to be deleted.
     Voided = 27,
+    /// (payer, seq big endian) → a payment that this replica has voted for, whose batch has left the window and whose slot no cut has passed.
+    Lock = 28,
     /// The ledger: page → all accounts at an earlier cut.
     Account = 32,
     /// The ledger: (destination, number) big endian → credit.

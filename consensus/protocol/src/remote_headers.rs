@@ -20,9 +20,9 @@ pub(crate) struct RemoteHeaders {
 }
 
 impl RemoteHeaders {
-    /// Stores a certified header of another shard. Returns whether it was new. Very old ones are stored only if they have new `credits`: or
-    /// anybody could fill the disk with history.
-    pub(crate) fn take(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader, credits: bool) -> bool {
+    /// Stores a certified header of another shard. Returns whether it was new. Very old ones are not stored, because anybody could fill the disk
+    /// with history.
+    pub(crate) fn take(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) -> bool {
         let (shard, epoch) = (certified.header.shard, certified.header.epoch);
         if let Some(known) = archive::header(cx.reader, shard, epoch) {
             // More of its replicas are faulty than its committee bears. Nothing here can mend that.
@@ -31,9 +31,9 @@ impl RemoteHeaders {
             }
             return false;
         }
+        let is_old = self.is_old(shard, epoch);
         let remote = self.known.entry(shard).or_default();
         let before = *remote;
-        let is_old = epoch.0.saturating_add(HEADERS_MIN) < remote.newest.0;
         remote.newest = remote.newest.max(epoch);
         let change = certified.changes.0.iter().find(|change| change.peer == cx.id.node.shard);
         // Counts only grow. After a state was fetched, they are known without a header.
@@ -46,10 +46,20 @@ impl RemoteHeaders {
         if *remote != before {
             cx.write(row);
         }
-        if credits || !is_old {
+        if !is_old {
             cx.write(archive::put(Column::Header, archive::shard_number_key(shard, epoch.0), certified));
         }
         !is_old
+    }
+
+    /// Whether a header is so far behind its shard's newest one that it would be deleted anyway.
+    pub(crate) fn is_old(&self, shard: ShardAddress, epoch: Epoch) -> bool {
+        self.known.get(&shard).is_some_and(|remote| epoch.0.saturating_add(HEADERS_MIN) < remote.newest.0)
+    }
+
+    /// Whether this replica has seen two certified headers of one epoch of a shard since its start. It then names no credits of that shard.
+    pub(crate) fn is_forked(&self, shard: ShardAddress) -> bool {
+        self.forked.contains(&shard)
     }
 
     /// What `peer` has consumed of this shard's credits, as far as its headers here say.

@@ -14,7 +14,7 @@
 //! | `Decision` | `Parts::on_decision` | `epoch/execute.rs` |
 //! | `HeaderSignature`, `Header` | `Parts::on_header_signature`, `on_header` | `epoch/header.rs` |
 //! | `HandOver` | `Parts::on_hand_over` | `epoch/close.rs` |
-//! | `Credits` | `Links::on_credits` | `links.rs` |
+//! | `Credits`, `Chain` | `Links::on_credits`, `on_chain` | `links.rs` |
 //! | a client's operation on an object | `Order::on_operate` | `order/gateway.rs` |
 //! | `Operations` | `Order::on_operations` | `order/gateway.rs` |
 //! | `Entry`, `LogVote`, `LogCertificate` | `Order::on_entry`, `on_vote`, `on_certificate` | `order/member.rs` |
@@ -85,7 +85,7 @@ impl<L: Ledger> Replica<L> {
         let id = Identity { seat, node, network, committee, succession, params, signer };
         let mut replica = Replica {
             ledger,
-            clocks: Clocks::new(node, genesis.dense.time_us),
+            clocks: Clocks::new(node, genesis.dense.time_us, id.params.epoch_us),
             timers: Timers::default(),
             round_trips: RoundTrips::default(),
             right: RightToVote { voting, clock, is_replaced: false, is_left_out: false, is_closing: false },
@@ -149,6 +149,10 @@ impl<L: Ledger> Replica<L> {
         for _ in 0..1024 {
             let Some(timer) = cx.timers.pop_due(now) else { return };
             on_timer(parts, &mut cx, timer);
+            if timer == Timer::Forget {
+                // It has moved locks to the store, where only a later step can read them. No batch may be judged before that.
+                return;
+            }
         }
     }
 
@@ -265,11 +269,18 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Message
             _ => cx.ignore(reason),
         };
     }
-    let Parts { certify, links, order, fetcher, .. } = parts;
+    let Parts { certify, epoch, links, order, fetcher } = parts;
     let may_go_on = match message {
-        Message::Batch(batch, vote) => certify.on_batch(cx, fetcher, from, *batch, vote.map(|vote| *vote)),
+        Message::Batch(batch, vote) => {
+            let need = epoch.need_for(cx.id, (batch.header.gateway, batch.header.number, batch.header.digest()));
+            certify.on_batch(cx, fetcher, from, *batch, vote.map(|vote| *vote), need)
+        }
         Message::Vote(vote, advice) => certify.on_vote(cx, *vote, advice.into_inner()),
-        Message::Certificate(certificate) => certify.on_certificate(cx, fetcher, from, *certificate),
+        Message::Certificate(certificate) => {
+            let need = epoch.need_for(cx.id, (certificate.gateway, certificate.number, certificate.header));
+            certify.on_certificate(cx, fetcher, from, *certificate, need)
+        }
+        Message::Chain(part) => links.on_chain(cx, fetcher, from, &part, &epoch.named_sources(cx)),
         Message::Credits(credits) => links.on_credits(cx, fetcher, from, *credits),
         Message::Applied(applied) => return certify.on_applied(cx, fetcher, *applied),
         Message::Contested(pair) => return certify.on_contested(cx, *pair),
@@ -312,6 +323,7 @@ fn on_timer(parts: &mut Parts, cx: &mut Cx<'_>, timer: Timer) {
         Timer::Pending(slot) => certify.on_pending_timer(cx, slot),
         Timer::Waits => certify.on_waits_timer(cx),
         Timer::Locks(digest) => certify.on_locks_timer(cx, fetcher, digest),
+        Timer::Relock => certify.on_relock_timer(cx),
         Timer::Index => certify.index.on_timer(cx),
         Timer::Publish(number) => epoch.on_publish_timer(cx, number),
         Timer::Propose => {

@@ -39,7 +39,10 @@ impl Parts {
         for vote in records.cut_votes.iter() {
             let mine = archive::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase);
             // A store that keeps its last epochs alone has newer votes. One that was lost, or copied before, has not.
-            let is_old = || archive::seen(cx.reader, cx.me().replica).is_some_and(|newest| newest.epoch > vote.epoch);
+            let is_old = || {
+                archive::was_deleted(cx.reader, vote.epoch)
+                    || archive::seen(cx.reader, cx.me().replica).is_some_and(|newest| newest.epoch > vote.epoch)
+            };
             if mine.as_ref().map_or_else(|| !is_old(), |mine| mine.value != vote.value) {
                 cx.lost_record("a cut vote");
             }

@@ -137,8 +137,7 @@ impl Gate {
                 if batch.destination != here || batch.header.header.shard == here {
                     return Err(Refused::Foreign("credits"));
                 }
-                // A cut here may name credits that a member has taken before it knew of the hand-over. It shows them under that header.
-                self.header(&batch.header, from.shard == here)?;
+                self.header(&batch.header, false)?;
             }
             Message::HandOver(hand_over) => {
                 return Ok(Verified(Message::HandOver(Box::new(self.roster.take(hand_over, checker)?))));
@@ -217,7 +216,12 @@ struct Under<'a> {
 impl Under<'_> {
     fn message(&self, message: &Message) -> Result<(), Refused> {
         match message {
-            Message::Header(_) | Message::Credits(_) | Message::HandOver(_) | Message::Ask(_) | Message::Time(_) => {}
+            Message::Header(_)
+            | Message::Credits(_)
+            | Message::HandOver(_)
+            | Message::Ask(_)
+            | Message::Time(_)
+            | Message::Chain(_) => {}
             Message::Batch(batch, vote) => self.batch(batch, vote.as_deref())?,
             Message::Vote(vote, advice) => {
                 self.vote(vote)?;
@@ -410,7 +414,7 @@ impl Under<'_> {
 
     fn report(&self, report: &Report) -> Result<(), Refused> {
         self.ours(&report.committee, "report")?;
-        let is_long = report.to_bytes().len() > Report::bytes_max(self.committee.size());
+        let is_long = report.to_bytes().len() > Report::bytes_max(self.committee.quorum());
 
         if !report.is_well_formed() || is_long || report.network != self.network.id || report.shard != self.node.shard {
             return Err(Refused::Malformed("report"));

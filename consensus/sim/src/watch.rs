@@ -150,6 +150,8 @@ pub struct Watch {
     forged: BTreeMap<PaymentId, Credit>,
     /// The shard whose clocks have all been ahead.
     pub leapt: Option<ShardAddress>,
+    /// Whether the time of a shard may be more than 5 s ahead of a replica's clock in another.
+    pub clocks_stray: bool,
 }
 
 impl Watch {
@@ -176,6 +178,7 @@ impl Watch {
             rogue: None,
             forged: BTreeMap::new(),
             leapt: None,
+            clocks_stray: false,
             shape,
         }
     }
@@ -218,6 +221,8 @@ impl Watch {
         }
         if let Message::Batch(batch, _) = message
             && self.learn(batch)
+            // A stamp from a clock that was far ahead is not merged after the correction.
+            && self.leapt != Some(from.shard)
         {
             self.cuts.batch(from.shard, &batch.header)?;
         }
@@ -249,7 +254,7 @@ impl Watch {
             }
             Message::Proposal(proposal) if proposal.replica == from.replica => {
                 self.appoints(from, proposal)?;
-                self.unlocks(from, proposal, store)
+                self.unlocks(from, proposal)
             }
             _ => Ok(()),
         }

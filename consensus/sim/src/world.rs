@@ -380,6 +380,7 @@ impl World {
 
     fn prepare(&mut self) {
         self.sponsor_publishers();
+        self.watch.clocks_stray = self.faults.wrong_clock + self.faults.leap > 0 || self.faults.liars > 0;
         for node in 0..self.nodes.len() {
             let delay = self.random.below(100_000);
             self.at(delay, Event::Restart { node, life: 0 });

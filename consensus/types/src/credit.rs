@@ -2,7 +2,7 @@
 
 mod bundle;
 
-pub use bundle::{CreditBundle, MAX_BUNDLE_CREDITS};
+pub use bundle::{ChainPart, CreditBundle, MAX_BUNDLE_CREDITS};
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
@@ -79,6 +79,14 @@ impl Credit {
     #[must_use]
     pub fn is_payment(&self) -> bool {
         self.memo().is_some()
+    }
+
+    /// Whether an honest shard could have made it: messages and their returns pass between objects, one at a time and without money.
+    #[must_use]
+    pub fn is_well_formed(&self) -> bool {
+        let is_message = matches!(self.content, Content::Message(..) | Content::Undelivered(1));
+        self.is_payment()
+            || (is_message && self.amount == Amount::ZERO && self.payer.is_object() && self.payee.is_object())
     }
 
     /// The credit that takes this one back to its payer. `None` if it is a return itself, so nothing goes back and forth.

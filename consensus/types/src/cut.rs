@@ -6,9 +6,7 @@ use crate::hash::{self, Digest, Domain};
 use crate::report::{BatchBits, MAX_CONTESTED, MAX_CUT_BATCHES, MAX_SOURCES, Report, SourceCount};
 use crate::seat::Reconfiguration;
 use crate::signer::Checker;
-use crate::{
-    DenseTime, Epoch, Lamport, LogHead, NetworkId, PaymentId, ReplicaIndex, ShardAddress, Signature, Slot, View,
-};
+use crate::{DenseTime, Epoch, Lamport, LogHead, NetworkId, ReplicaIndex, ShardAddress, Signature, Slot, View};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 pub use crate::ids::Phase;
@@ -28,9 +26,7 @@ pub struct CutValue {
     pub bits: Bounded<BatchBits, MAX_CUT_BATCHES>,
     /// Slots passed without a payment, ascending.
     pub voids: Bounded<Slot, MAX_CONTESTED>,
-    /// Contested slots settled by a certificate, ascending by slot: the payment that keeps each.
-    pub settled: Bounded<(Slot, PaymentId), MAX_CONTESTED>,
-    /// Outbox counts consumed, ascending by source; only sources that advance.
+    /// The chains of credits that the cut consumes, ascending by source; only sources that advance.
     pub consumed: Bounded<SourceCount, MAX_SOURCES>,
     /// Lamport stamp, above every report's.
     pub lamport: Lamport,
@@ -55,7 +51,6 @@ impl CutValue {
         ascends(&self.bits, BatchBits::key)
             && self.bits.iter().all(|entry| !entry.bits.is_empty())
             && ascends(&self.voids, |slot| *slot)
-            && ascends(&self.settled, |(slot, _)| *slot)
             && ascends(&self.consumed, |entry| entry.source)
     }
 }

@@ -13,6 +13,9 @@ use crate::vote::{Applied, Vote};
 use crate::{ReplicaIndex, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 
+/// The [kind](Evidence::kind) of [`Evidence::Entries`].
+pub const TWO_ENTRIES: &str = "two_entries";
+
 /// A batch header with its gateway's signature.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SignedBatchHeader {
@@ -112,7 +115,7 @@ impl Evidence {
             Evidence::CutVotes(_) => "two_cut_votes",
             Evidence::Omission(_) => "omission",
             Evidence::BadPayment(_) => "bad_payment",
-            Evidence::Entries(_) => "two_entries",
+            Evidence::Entries(_) => TWO_ENTRIES,
             Evidence::LogVotes(_) => "two_log_votes",
         }
     }

@@ -3,7 +3,7 @@
 
 use crate::batch::Batch;
 use crate::codec::Bounded;
-use crate::credit::CreditBundle;
+use crate::credit::{ChainPart, CreditBundle};
 use crate::cut::{CutVote, Decision, Proposal, ViewChange};
 use crate::evidence::{Evidence, SignedHeader};
 use crate::header::CertifiedHeader;
@@ -13,7 +13,7 @@ use crate::payment::SignedPayment;
 use crate::report::{MAX_SOURCES, Report};
 use crate::seat::HandOver;
 use crate::vote::{Applied, Certificate, Vote};
-use crate::{Committee, Digest, Epoch, PaymentId, ReplicaIndex, Seq, ShardAddress, Slot};
+use crate::{Committee, Digest, Epoch, ReplicaIndex, Seq, ShardAddress};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 pub use crate::limits::MAX_MESSAGE_BYTES;
@@ -78,8 +78,15 @@ pub enum VoteRefusal {
 pub enum Ask {
     /// The batch with this header digest, with every vote known for it. Answer: `Batch`, `Certificate`.
     Batch(Digest),
-    /// A certificate for this payment at this slot. Answer: `Batch`, `Certificate`.
-    Payment(Slot, PaymentId),
+    /// Credits of a source for the asker's own shard, from number `first` up to `count`, without a header. Answer: `Chain`, from that shard.
+    Chain {
+        /// The shard that paid.
+        source: ShardAddress,
+        /// The first number wanted.
+        first: u64,
+        /// The number after the last one wanted.
+        count: u64,
+    },
     /// The decided cut and header of an epoch of the asker's own shard. Answer: `Decision`, `Header`, and the newest `Header`, which shows
     /// how far the asker is behind.
     Cut(Epoch),
@@ -213,6 +220,8 @@ pub enum Message {
     HandOver(Box<HandOver>),
     /// Answer to [`Ask::Time`].
     Time(Time),
+    /// Answer to [`Ask::Chain`].
+    Chain(Box<ChainPart>),
 }
 
 impl Message {
@@ -242,6 +251,7 @@ impl Message {
             Message::LogCertificate(_) => "log_certificate",
             Message::HandOver(_) => "hand_over",
             Message::Time(_) => "time",
+            Message::Chain(_) => "chain",
         }
     }
 
@@ -267,6 +277,7 @@ impl Message {
             | Message::Header(_)
             | Message::HandOver(_)
             | Message::Credits(_)
+            | Message::Chain(_)
             | Message::Contested(_)
             | Message::Ask(_)
             | Message::Time(_)

@@ -1,28 +1,32 @@
 //! Reports: what a replica has applied that no cut holds yet.
 
-use crate::batch::MAX_BATCH_PAYMENTS;
 use crate::codec::{Bounded, ascends};
 use crate::committee::MAX_REPLICAS;
 use crate::hash::{self, Digest, Domain};
 use crate::limits::MAX_MESSAGE_BYTES;
 use crate::seat::{MAX_APPROVALS, Reconfiguration};
 use crate::{
-    BatchNumber, Bitmap, Canonical, DenseTime, Epoch, Lamport, LogPoint, NetworkId, PaymentId, ReplicaIndex,
-    ShardAddress, Signature, Slot, View,
+    BatchNumber, Bitmap, Canonical, DenseTime, Epoch, Lamport, LogPoint, NetworkId, ReplicaIndex, ShardAddress,
+    Signature, Slot, View,
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 
 pub use crate::limits::MAX_SOURCES;
 
-/// Most batches a report or cut lists. Gateways and voters hold back before a shard has more of them in no cut, so that no
-/// report and no union is ever cut short: a report that omits an applied payment is evidence against its signer.
-pub const MAX_CUT_BATCHES: usize = 2048;
+/// Most batches that a report lists. A replica applies payments only through the batches in its window, which is no larger.
+pub const MAX_REPORT_BATCHES: usize = 2048;
+
+/// Most batches that a cut lists. A lying gateway can fill its part of each replica's window with other batches.
+pub const MAX_CUT_BATCHES: usize = MAX_REPLICAS * MAX_REPORT_BATCHES;
 
 /// Most contested slots a report lists; the rest travel on to the next epoch. In large committees there may be room for fewer.
 pub const MAX_CONTESTED: usize = 1024;
 
-/// Most bytes that a contested slot takes in a report.
-pub const CONTESTED_BYTES: usize = 256;
+/// Bytes that a contested slot takes in a report.
+pub const CONTESTED_BYTES: usize = 40;
+
+/// Bytes that a source takes in a report.
+pub const SOURCE_BYTES: usize = 53;
 
 /// Bits of one batch, listed in order of (gateway, number, header).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
@@ -45,28 +49,17 @@ impl BatchBits {
     }
 }
 
-/// A slot for which two different signed payments are known.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
-pub struct ContestedSlot {
-    /// The slot.
-    pub slot: Slot,
-    /// The two payments, ascending.
-    pub payments: [PaymentId; 2],
-    /// Certificates held for either: (payment, batch header digest, index in the batch).
-    pub certified: Bounded<(PaymentId, Digest, u16), 2>,
-}
-
-/// The newest certified header of a source shard whose credits the reporter holds.
+/// A point in the chain of a source shard's credits for this shard. The digest identifies all credits up to that point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct SourceCount {
     /// The source.
     pub source: ShardAddress,
-    /// Its outbox count for us at that header.
+    /// The number of its credits up to this point.
     pub count: u64,
-    /// The header's epoch.
+    /// The epoch of a header of the source that commits to them.
     pub epoch: Epoch,
-    /// The header's digest.
-    pub header: Digest,
+    /// The [chain](crate::credit::Channel::chain) over them.
+    pub chain: Digest,
 }
 
 /// A replica's signed report for an epoch. Signing the first one closes the epoch for this replica.
@@ -87,12 +80,12 @@ pub struct Report {
     /// Digest of the value of cut `epoch` − 1, which this extends.
     pub base: Digest,
     /// Applied bits that the base does not hold, ascending by [`BatchBits::key`].
-    pub bits: Bounded<BatchBits, MAX_CUT_BATCHES>,
-    /// Contested slots, ascending.
-    pub contested: Bounded<ContestedSlot, MAX_CONTESTED>,
-    /// Newest source headers held, ascending by source; only those above the base's cursors.
+    pub bits: Bounded<BatchBits, MAX_REPORT_BATCHES>,
+    /// Slots for which the reporter knows two payments, ascending.
+    pub contested: Bounded<Slot, MAX_CONTESTED>,
+    /// Credits that the reporter has verified and stored, and that the cut could consume. Ascending by source.
     pub sources: Bounded<SourceCount, MAX_SOURCES>,
-    /// The highest Lamport time among the base and the batches, source headers and entry named here.
+    /// The highest Lamport time among the base and the batches, source headers and entry named here. A header that is far ahead does not count.
     pub lamport: Lamport,
     /// The highest dense time among them, and at least five seconds before the reporter's wall clock.
     pub dense: DenseTime,
@@ -106,14 +99,28 @@ pub struct Report {
     pub signature: Signature,
 }
 
-/// Bytes of a proposal beside its reports: the value, and the view changes that open its view.
-const PROPOSAL_BYTES: usize = 512 << 10;
+/// Most bytes of a proposal's value and reports together. The rest of a message is for its view changes.
+pub const MAX_PROPOSED_BYTES: usize = MAX_MESSAGE_BYTES - (64 << 10);
+
+/// Bytes of a value beside its batches and sources, most of them for void slots.
+const VALUE_BYTES: usize = 64 << 10;
+
+/// Bytes of a report for each batch that it may list. That is twice what a batch takes without its bitmap, which leaves room for all else.
+const BATCH_BYTES: usize = 96;
 
 impl Report {
-    /// Most bytes of a report in a committee of `members`: a proposal that carries one of each fits one message.
+    /// Most bytes of a report in a committee with this `quorum`. A proposal with so many reports, their union, and the proposer's sources fits
+    /// one message.
     #[must_use]
-    pub fn bytes_max(members: usize) -> usize {
-        MAX_MESSAGE_BYTES.saturating_sub(PROPOSAL_BYTES).checked_div(members).unwrap_or(0)
+    pub fn bytes_max(quorum: usize) -> usize {
+        let parts = quorum.saturating_mul(2).saturating_add(1);
+        (MAX_PROPOSED_BYTES - VALUE_BYTES).checked_div(parts).unwrap_or(0)
+    }
+
+    /// Most batches that a report has room for in such a committee: [`MAX_REPORT_BATCHES`] up to 14 members, and 1,085 with 27.
+    #[must_use]
+    pub fn batches_max(quorum: usize) -> usize {
+        (Report::bytes_max(quorum) / BATCH_BYTES).min(MAX_REPORT_BATCHES)
     }
 
     /// What the reporter signs.
@@ -132,23 +139,21 @@ impl Report {
     /// Whether it lists a slot as contested.
     #[must_use]
     pub fn lists(&self, slot: &Slot) -> bool {
-        self.contested.binary_search_by_key(slot, |entry| entry.slot).is_ok()
+        self.contested.binary_search(slot).is_ok()
     }
 
-    /// Lists ascend strictly, bitmaps are not empty, and no index exceeds a batch.
+    /// The credits of a source that it names.
+    #[must_use]
+    pub fn source(&self, source: ShardAddress) -> Option<&SourceCount> {
+        self.sources.get(self.sources.binary_search_by_key(&source, |point| point.source).ok()?)
+    }
+
+    /// Lists ascend strictly, and bitmaps are not empty.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         ascends(&self.bits, BatchBits::key)
             && self.bits.iter().all(|entry| !entry.bits.is_empty())
-            && ascends(&self.contested, |entry| entry.slot)
-            && self.contested.iter().all(|entry| {
-                let [a, b] = entry.payments;
-                a < b
-                    && entry
-                        .certified
-                        .iter()
-                        .all(|(id, _, index)| (*id == a || *id == b) && *index < MAX_BATCH_PAYMENTS)
-            })
+            && ascends(&self.contested, |slot| *slot)
             && ascends(&self.sources, |entry| entry.source)
             && ascends(&self.approvals, Canonical::to_bytes)
             && usize::from(self.replica.0) < MAX_REPLICAS

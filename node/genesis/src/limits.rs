@@ -1,7 +1,7 @@
 //! Chooses a network's limits and prices, and explains them.
 
 use smt_types::limits::UNIT_BYTES;
-use smt_types::report::MAX_CUT_BATCHES;
+use smt_types::report::MAX_REPORT_BATCHES;
 use smt_types::{Amount, Genesis, Limits, Prices};
 
 /// Memory that an account takes at each replica of its shard, in bytes. A test of the ledger measures it.
@@ -120,7 +120,7 @@ impl Bounds {
         let served_s = (self.state / 2_000_000).saturating_add(120).saturating_mul(34) / 10;
         let kept_s = served_s.max(u64::from(self.epoch_ms).saturating_mul(64) / 1_000);
         let batches_max =
-            (MAX_CUT_BATCHES as u64).saturating_mul(1_000).checked_div(self.epoch_ms.into()).unwrap_or(u64::MAX);
+            (MAX_REPORT_BATCHES as u64).saturating_mul(1_000).checked_div(self.epoch_ms.into()).unwrap_or(u64::MAX);
         let batches = (payments_per_second.min(batches_max), self.batch_bytes);
         let written = sum([(self.bytes_per_second, 1), (payments_per_second, PAYMENT_DISK_BYTES), batches]);
         written.saturating_mul(kept_s)

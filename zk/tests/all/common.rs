@@ -204,7 +204,7 @@ impl Network {
                 source: source.header.shard,
                 count: u64::try_from(list.len()).unwrap(),
                 epoch: source.header.epoch,
-                header: source.header.digest(),
+                chain: source.ledger.outbox(here).chain,
             });
             credits.push((source.header.shard, list[cursor..].to_vec()));
         }
@@ -217,7 +217,6 @@ impl Network {
             base: Digest::ZERO,
             bits: Bounded::default(),
             voids: Bounded::default(),
-            settled: Bounded::default(),
             consumed: Bounded::new(consumed).unwrap(),
             lamport: Lamport(last.lamport.0 + 11),
             dense: DenseTime {

@@ -105,7 +105,7 @@ pub fn value(shard: ShardAddress, epoch: u64, voids: &[Slot], consumed: &[(Shard
         source: *source,
         count: *count,
         epoch: Epoch(*epoch),
-        header: Digest::ZERO,
+        chain: Digest::ZERO,
     };
     CutValue {
         network: NETWORK,
@@ -114,7 +114,6 @@ pub fn value(shard: ShardAddress, epoch: u64, voids: &[Slot], consumed: &[(Shard
         base: Digest::ZERO,
         bits: Bounded::default(),
         voids: Bounded::new(voids).unwrap(),
-        settled: Bounded::default(),
         consumed: Bounded::new(consumed.iter().map(source).collect()).unwrap(),
         lamport: Lamport(epoch),
         dense: DenseTime::ZERO,

@@ -5,12 +5,13 @@ use super::Certify;
 use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::planted::{Bug, planted};
+use crate::ports::Reader;
 use smt_types::batch::BatchPath;
 use smt_types::evidence::{Acceptance, Evidence};
 use smt_types::message::Message;
-use smt_types::report::{ContestedSlot, MAX_CONTESTED, Report};
+use smt_types::report::{MAX_CONTESTED, Report};
 use smt_types::vote::VotePart;
-use smt_types::{Bounded, Digest, PaymentId, ReplicaIndex, SignedPayment, Slot};
+use smt_types::{Digest, PaymentId, ReplicaIndex, SignedPayment, Slot};
 use std::collections::BTreeSet;
 
 /// Slots whose two payments are sent again to a peer, for each report that does not list them.
@@ -26,15 +27,15 @@ fn is_open(cx: &Cx<'_>, slot: &Slot) -> bool {
     slot.seq >= cx.ledger.cut_seq(&slot.payer) && cx.ledger.account(&slot.payer).is_some()
 }
 
+/// Whether the next cut can decide the slot. Reports list no others, because the slots before them may never be filled.
+fn is_due(cx: &Cx<'_>, slot: &Slot) -> bool {
+    is_open(cx, slot) && cx.ledger.account(&slot.payer).is_some_and(|live| slot.seq <= live.next_seq)
+}
+
 impl Certify {
     /// From a report that lists a slot until its cut is executed, this replica neither votes nor applies there.
     pub(crate) fn is_frozen(&self, slot: &Slot) -> bool {
         !self.frozen.is_empty() && self.frozen.contains(slot) && !planted(Bug::IgnoreFreeze)
-    }
-
-    /// Whether a cut has settled the slot for another payment.
-    pub(crate) fn is_settled_otherwise(&self, slot: &Slot, id: &PaymentId) -> bool {
-        !self.settled.is_empty() && self.settled.get(slot).is_some_and(|settled| settled != id)
     }
 
     /// The different payments known for a slot.
@@ -46,19 +47,26 @@ impl Certify {
     }
 
     /// A payment known for a slot that `fits`.
-    pub(crate) fn payment_at(&self, slot: &Slot, fits: impl Fn(&PaymentId) -> bool) -> Option<SignedPayment> {
+    pub(crate) fn payment_at(
+        &self,
+        reader: &dyn Reader,
+        slot: &Slot,
+        fits: impl Fn(&PaymentId) -> bool,
+    ) -> Option<SignedPayment> {
         let positions = self.slots.get(slot).into_iter().flat_map(|entry| &entry.positions);
         let batched = positions.filter(|(id, _, _)| fits(id)).find_map(|(_, digest, index)| {
             self.batches.get(digest).and_then(|state| state.item(*index)).map(|(payment, _, _)| payment.clone())
         });
         let rivals =
             || self.rivals.get(slot).into_iter().flatten().find(|payment| fits(&payment.payment.id())).cloned();
-        batched.or_else(rivals)
+        batched
+            .or_else(rivals)
+            .or_else(|| self.locks.sleeping(reader, slot).filter(|payment| fits(&payment.payment.id())))
     }
 
-    fn contested_pair(&self, slot: &Slot) -> Option<[SignedPayment; 2]> {
+    fn contested_pair(&self, reader: &dyn Reader, slot: &Slot) -> Option<[SignedPayment; 2]> {
         let known = self.known_at(slot);
-        let mut found = known.iter().filter_map(|id| self.payment_at(slot, |other| other == id));
+        let mut found = known.iter().filter_map(|id| self.payment_at(reader, slot, |other| other == id));
         Some([found.next()?, found.next()?])
     }
 
@@ -70,7 +78,7 @@ impl Certify {
         {
             return;
         }
-        if let Some(pair) = self.contested_pair(&slot) {
+        if let Some(pair) = self.contested_pair(cx.reader, &slot) {
             cx.broadcast(Message::Contested(Box::new(pair)));
         }
     }
@@ -125,36 +133,30 @@ impl Certify {
         }
     }
 
-    /// What a report says of contested slots, ascending. If there are more than `room`, those come first that a cut can decide next.
-    pub(crate) fn contested_slots(&self, cx: &Cx<'_>, room: usize) -> Vec<ContestedSlot> {
-        let room = room.min(MAX_CONTESTED);
-        let open = self.contested.iter().filter(|slot| is_open(cx, slot));
-        let mut slots: Vec<(u64, Slot)> = open.map(|slot| (ahead(cx, slot), *slot)).collect();
-        if slots.len() > room {
-            slots.sort_unstable();
-            slots.truncate(room);
-            slots.sort_unstable_by_key(|(_, slot)| *slot);
-        }
-        slots.into_iter().filter_map(|(_, slot)| self.contested_slot(slot)).collect()
+    /// Drops the contested slots that no cut will decide soon. If a payer gets as far as one, the locks there bring the conflict up again.
+    pub(super) fn forget_contests(&mut self, cx: &Cx<'_>) {
+        let mut contested = std::mem::take(&mut self.contested);
+        let matters = |slot: &Slot| is_due(cx, slot) || (is_open(cx, slot) && self.slots.contains_key(slot));
+        contested.retain(|slot| matters(slot) && self.known_at(slot).len() > 1);
+        self.rivals.retain(|slot, _| contested.contains(slot));
+        self.contested = contested;
     }
 
-    fn contested_slot(&self, slot: Slot) -> Option<ContestedSlot> {
-        let known = self.known_at(&slot);
-        let position = |id: &PaymentId| self.certified_position(&slot, id).map(|(digest, index)| (*id, digest, index));
-        let certified: Vec<(PaymentId, Digest, u16)> = known.iter().filter_map(position).take(2).collect();
-        // Of three payments, those with a certificate are named.
-        let mut named: Vec<PaymentId> = certified.iter().map(|(id, _, _)| *id).collect();
-        named.extend(known.into_iter().filter(|id| !certified.iter().any(|(other, _, _)| other == id)));
-        let mut payments = <[PaymentId; 2]>::try_from(named.get(..2)?).ok()?;
-        payments.sort_unstable();
-        Some(ContestedSlot { slot, payments, certified: Bounded::truncated(certified) })
+    /// The contested slots that a report lists, ascending. If there are more than `room`, the nearest ones are listed.
+    pub(crate) fn contested_slots(&self, cx: &Cx<'_>, room: usize) -> Vec<Slot> {
+        let mut slots: Vec<Slot> = self.contested.iter().copied().filter(|slot| is_due(cx, slot)).collect();
+        slots.sort_by_cached_key(|slot| ahead(cx, slot));
+        slots.truncate(room.min(MAX_CONTESTED));
+        slots.sort_unstable();
+        slots
     }
 
     /// Sends a peer both payments of slots that its report does not list: a slot is freed when all reports list it.
     pub(crate) fn send_unlisted(&self, cx: &mut Cx<'_>, report: &Report) {
         let is_listed = |slot: &Slot| report.lists(slot);
-        let unlisted = self.contested.iter().filter(|slot| is_open(cx, slot) && !is_listed(slot));
-        let pairs: Vec<_> = unlisted.take(SENT_AGAIN_MAX).filter_map(|slot| self.contested_pair(slot)).collect();
+        let unlisted = self.contested.iter().filter(|slot| is_due(cx, slot) && !is_listed(slot));
+        let pairs: Vec<_> =
+            unlisted.take(SENT_AGAIN_MAX).filter_map(|slot| self.contested_pair(cx.reader, slot)).collect();
         for pair in pairs {
             cx.send(cx.id.peer(report.replica), Message::Contested(Box::new(pair)));
         }

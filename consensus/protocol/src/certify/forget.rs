@@ -1,6 +1,6 @@
-//! How batches leave the live window, come back into it, and are read at a start (protocol.md 5.6).
+//! How batches leave memory, come back as guests, and are read at a start (protocol.md 5.6).
 
-use super::{BatchState, Certify, SlotState};
+use super::{BatchState, Certify, Place, SlotState};
 use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
@@ -8,7 +8,8 @@ use crate::planted::{Bug, planted};
 use crate::ports::Column;
 use smt_types::batch::Batch;
 use smt_types::vote::{Vote, VotePart};
-use smt_types::{BatchNumber, Bitmap, Digest, Epoch, Slot};
+use smt_types::{BatchNumber, Bitmap, Canonical as _, CutValue, Digest, Epoch, PaymentId, Slot};
+use std::collections::BTreeSet;
 
 /// Epochs a batch stays live after its cut while some of its payments lack their q applied records here: only live batches are sent again.
 const KEEP_FOR_RECEIPTS: u64 = 16;
@@ -29,29 +30,46 @@ impl Certify {
                     Bitmap::from_fn(state.count(), |index| state.slots.get(usize::from(index)).is_some_and(is_passed));
             }
         }
-        self.contested.retain(|slot| !is_passed(slot));
-        self.rivals.retain(|slot, _| !is_passed(slot));
     }
 
-    /// Drops batches that no cut needs any more, and slots that no live batch names. `decided`: the newest cut.
-    pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
-        let is_done = |state: &BatchState| {
-            (state.passed.is_full() || cx.now >= state.since.saturating_add(cx.id.params.keep_open_us))
-                && state.certified.is_subset(&state.passed)
-                && state.locked.is_subset(&state.passed)
-                && !state.applied.values().any(|record| state.lacks(&record.bits.without(&state.passed)))
+    /// Whether a batch has had its time, apart from the wait for receipts. `decided`: the newest cut.
+    fn is_over(&self, cx: &Cx<'_>, state: &BatchState, decided: Epoch) -> bool {
+        // Only a payment that is applied here keeps a batch, because the next cut takes that. Nothing ends a wait for anything else.
+        let is_held = |index: u16| {
+            let entry = state.slots.get(usize::from(index)).and_then(|slot| self.slots.get(slot));
+            entry.is_some_and(|entry| entry.applied.is_some())
+                || (planted(Bug::KeepLockedBatches) && state.locked.get(index))
         };
+        match state.place {
+            Place::Guest(epoch) => decided >= epoch,
+            Place::Window if state.passed.is_full() => true,
+            Place::Window => {
+                cx.now >= state.since.saturating_add(cx.id.params.keep_open_us)
+                    && !(0..state.count()).any(|index| !state.passed.get(index) && is_held(index))
+            }
+        }
+    }
+
+    /// Drops batches that have had their time, and slots that no live batch names. `decided`: the newest cut. `next`: the value of the
+    /// following one, if it is decided and waits to be executed.
+    ///
+    /// It moves locks to the store, so the step must end before another batch is taken in.
+    pub(crate) fn forget(&mut self, cx: &mut Cx<'_>, decided: Epoch, next: Option<&CutValue>) {
+        let needed: BTreeSet<Digest> =
+            next.iter().flat_map(|value| value.bits.iter()).map(|entry| entry.header).collect();
+        let is_done =
+            |digest: &Digest, state: &BatchState| !needed.contains(digest) && self.is_over(cx, state, decided);
         let (mut done, mut waiting, mut waiting_payments) = (Vec::new(), Vec::new(), 0usize);
-        for (digest, state) in self.batches.iter().filter(|(_, state)| is_done(state)) {
+        for (digest, state) in self.batches.iter().filter(|(digest, state)| is_done(digest, state)) {
             let kept_long = decided.0.saturating_sub(state.decided_at.0) >= KEEP_FOR_RECEIPTS;
-            if kept_long || state.certified.is_subset(&state.finals) {
+            if kept_long || state.applied_bits().is_subset(&state.finals) {
                 done.push(*digest);
-            } else if state.batch.header.gateway != cx.me().replica {
+            } else if state.batch.header.gateway != cx.me().replica || state.place != Place::Window {
                 waiting.push(*digest);
                 waiting_payments = waiting_payments.saturating_add(state.count().into());
             }
         }
-        let is_crowded = waiting.len() > cx.id.share_of(cx.id.params.window_batches) / ROOM_DIVISOR
+        let is_crowded = waiting.len() > cx.id.gateway_batches() / ROOM_DIVISOR
             || waiting_payments > cx.id.share_of(cx.id.params.window_payments) / ROOM_DIVISOR;
         // A committee that is closing needs no room, and afterwards exchanges applied records only for the batches that it has kept.
         if is_crowded && !cx.right.is_closing {
@@ -60,6 +78,7 @@ impl Certify {
         for digest in done {
             self.forget_batch(cx, digest, decided);
         }
+        self.forget_contests(cx);
         self.hasten(cx);
         if decided.0.saturating_sub(cx.id.committee.since().0) >= KEEP_FOR_RECEIPTS {
             self.forget_closed(cx, decided);
@@ -72,28 +91,46 @@ impl Certify {
         if self.numbers.get(&(header.gateway, header.number)) == Some(&digest) {
             self.numbers.remove(&(header.gateway, header.number));
         }
-        if let Some(load) = self.load.get_mut(&header.gateway) {
+        if let Some(load) = self.load.get_mut(&header.gateway).filter(|_| state.place == Place::Window) {
             load.batches = load.batches.saturating_sub(1);
             load.payments = load.payments.saturating_sub(usize::from(header.count));
         }
         cx.effects.writes.extend(archive::forget(&digest, (header.gateway, header.number), decided));
+        self.locks.store(cx, &state);
         self.slots.prefetch_values(&state.slots, SlotState::touch);
-        for (index, (slot, id)) in state.slots.iter().zip(&state.ids).enumerate() {
+        for (index, (slot, id)) in (0u16..).zip(state.slots.iter().zip(&state.ids)) {
             let Some(entry) = self.slots.get_mut(slot) else { continue };
-            let position = (*id, digest, u16::try_from(index).unwrap_or(u16::MAX));
-            entry.positions.retain(|other| *other != position);
+            entry.positions.retain(|other| *other != (*id, digest, index));
             entry.certified_at = entry.certified_at.filter(|(other, _)| *other != digest);
-            // A slot is there as long as a live batch names it; all slots of this one are passed.
+            // A slot is there as long as a live batch names it.
             if entry.positions.is_empty() {
                 self.slots.remove(slot);
+            }
+            if !state.passed.get(index) {
+                self.reopen(cx, slot, id, header.gateway == cx.me().replica);
             }
         }
     }
 
-    /// Takes in a batch that this replica does not vote on, or not again: with all that is stored of it.
-    pub(crate) fn take_back(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch) {
+    /// A batch has left although a slot of it is open. If it had the only certificate there, the payment has to be certified again, which the
+    /// locks of its voters see to. `is_own`: this replica is the batch's gateway.
+    fn reopen(&mut self, cx: &mut Cx<'_>, slot: &Slot, id: &PaymentId, is_own: bool) {
+        if self.certified_position(slot, id).is_none()
+            && let Some(entry) = self.slots.get_mut(slot).filter(|entry| entry.applied.is_none())
+        {
+            entry.certified = entry.certified.filter(|certified| certified != id);
+        }
+        if let Some(pending) = self.pool.get_mut(slot).filter(|pending| is_own && pending.id == *id) {
+            pending.in_batch = false;
+        }
+        self.line_up(cx, slot.payer);
+    }
+
+    /// Takes in a batch that the next cut names and that gets no place in the window, with all that is stored of it.
+    pub(crate) fn take_guest(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch) {
         let (batch, vote) = archive::batch(cx.reader, &digest).unwrap_or((batch, None));
-        self.restore_batch(cx, digest, batch, vote.clone());
+        let place = if planted(Bug::TakeEveryCertifiedBatch) { Place::Window } else { guest(cx) };
+        self.restore_batch(cx, digest, batch, vote.clone(), place);
         if let Some(state) = self.batches.get_mut(&digest) {
             state.voted = true;
         }
@@ -103,12 +140,14 @@ impl Certify {
     /// After a start: reads the live batches.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
-        for (key, _) in archive::rows(cx.reader, Column::Live, &[], &[]) {
+        self.locks.restore(cx);
+        for (key, value) in archive::rows(cx.reader, Column::Live, &[], &[]) {
             let Ok(bytes) = <[u8; 32]>::try_from(key.as_slice()) else { continue };
             let digest = Digest(bytes);
             let Some((batch, vote)) = archive::batch(cx.reader, &digest) else { continue };
             if batch.header.committee == cx.id.committee.digest() || planted(Bug::CountOldCertificates) {
-                self.restore_batch(cx, digest, batch, vote);
+                let place = if bool::from_bytes(&value, 1) == Ok(true) { Place::Window } else { guest(cx) };
+                self.restore_batch(cx, digest, batch, vote, place);
             } else {
                 self.restore_closed(cx, digest, batch);
             }
@@ -123,14 +162,14 @@ impl Certify {
         }
     }
 
-    fn restore_batch(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch, vote: Option<Vote>) {
+    fn restore_batch(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch, vote: Option<Vote>, place: Place) {
         let me = cx.me().replica;
         let header = batch.header.clone();
         // Of several batches with one number, only that one is ever voted on.
         let is_first = cx.numbered(header.gateway, header.number) == Some(digest);
         let limit = if header.gateway == me { Limit::Own } else { Limit::Merge };
         cx.clocks.merge_within(cx.now, limit, Stamp::new(header.lamport, header.dense));
-        self.take_in(cx, batch, digest);
+        self.take_in(cx, batch, digest, place);
         if is_first {
             self.numbers.insert((header.gateway, header.number), digest);
         } else if let Some(state) = self.batches.get_mut(&digest) {
@@ -163,4 +202,9 @@ impl Certify {
         }
         self.recount(cx, digest);
     }
+}
+
+/// The place of a guest of the next cut.
+fn guest(cx: &Cx<'_>) -> Place {
+    Place::Guest(Epoch(cx.ledger.epoch().0.saturating_add(1)))
 }

@@ -2,12 +2,11 @@
 
 use super::pool::Pending;
 use super::thrifty::Spared;
-use super::{BatchState, Certify, SlotState};
+use super::{BatchState, Certify, Place};
 use crate::archive;
 use crate::clocks::Stamp;
 use crate::context::{Cx, Timer};
 use crate::effect::{Effect, Event, Ignored, Reject, Stage, Token};
-use crate::fetch::Fetcher;
 use crate::pacing;
 use crate::ports::{Ledger, Reader};
 use crate::timeouts::Wait;
@@ -19,6 +18,9 @@ use smt_types::{Address, BatchNumber, Bounded, Digest, PaymentId, ReplicaIndex, 
 
 /// How often a batch or its certificate is sent again to those who have not answered. Then the cut catches them up.
 const RESENDS: u32 = 8;
+
+/// How often the wait doubles before a payment that has missed its quorum is batched again.
+pub(super) const RETRY_DOUBLINGS: u32 = 6;
 
 /// Longest time before a slow committee is reminded of a batch, microseconds.
 const PATIENCE_US_MAX: u64 = 3_200_000;
@@ -140,8 +142,9 @@ impl Certify {
         !batched && self.pool.get(&before).is_none_or(|pending| pending.held)
     }
 
-    /// The payer's queue may have something to batch now.
+    /// The payer may have something to batch now, in its queue or behind a sleeping lock.
     pub(crate) fn line_up(&mut self, cx: &mut Cx<'_>, payer: Address) {
+        self.locks.stir(cx, payer);
         if self.pool.line_up(payer) && self.flush_at.is_none() {
             self.flush_in(cx, 0);
         }
@@ -157,7 +160,7 @@ impl Certify {
         let open = own.take_while(|state| !is_full && !state.returned && state.votes.len() < cx.id.committee.quorum());
         let for_answers = pacing::for_answers_us(params, open.map(BatchState::count));
         let live = self.load.get(&me).map_or(0, |load| load.batches);
-        let for_room = pacing::for_room_us(params, live as u64, cx.id.share_of(params.window_batches) as u64);
+        let for_room = pacing::for_room_us(params, live as u64, cx.id.gateway_batches() as u64);
         for_answers.max(for_room).saturating_sub(cx.now.abs_diff(newest_at))
     }
 
@@ -197,6 +200,10 @@ impl Certify {
             }
             if payments.len() >= limit {
                 self.open_batch(cx, std::mem::take(&mut payments));
+                if self.is_overloaded(cx, cx.me().replica) {
+                    self.flush_in(cx, cx.id.params.ask_us);
+                    break;
+                }
             }
         }
         if !payments.is_empty() {
@@ -236,6 +243,10 @@ impl Certify {
             pending.in_batch = true;
             batch.push(pending.payment.clone());
             (next, left) = (after, rest);
+            // A cut decides one contested slot of a payer. The payments behind it would only be locked, and batched again after each cut.
+            if self.contested.contains(&slot) {
+                break;
+            }
         }
         false
     }
@@ -272,7 +283,7 @@ impl Certify {
         let digest = header.digest();
         let signature = cx.id.signer.sign(&digest);
         let batch = Batch { header, signature, payments: Bounded::truncated(payments) };
-        self.take_in(cx, batch, digest);
+        self.take_in(cx, batch, digest, Place::Window);
         self.vote_on(cx, digest, me);
         if let Some(opening) = self.opening(cx, &digest) {
             self.ask_voters(cx, digest, opening);
@@ -375,7 +386,7 @@ impl Certify {
             let certified = self.slots.get(&slot).is_some_and(|e| e.certified == Some(id));
             let Some(pending) = self.pool.get_mut(&slot).filter(|p| p.id == id && !certified) else { continue };
             pending.in_batch = false;
-            let wait = cx.id.params.retry_us.saturating_mul(1 << pending.tries.min(6));
+            let wait = cx.id.params.retry_us.saturating_mul(1 << pending.tries.min(RETRY_DOUBLINGS));
             pending.tries = pending.tries.saturating_add(1);
             pending.not_before = cx.now.saturating_add(wait);
             cx.arm(wait, Timer::Pending(slot));
@@ -460,36 +471,6 @@ impl Certify {
         }
     }
 
-    /// Locks of a batch may have no certificate, and its gateway may be gone: ask for one, then batch their payments ourselves. There is always
-    /// room for that: the new batch replaces the old one.
-    pub(crate) fn on_locks_timer(&mut self, cx: &mut Cx<'_>, fetcher: &mut Fetcher, digest: Digest) {
-        self.spread_applied(cx, &digest);
-        let Some(state) = self.batches.get(&digest) else { return };
-        let waits = |(_, id, slot): &(&SignedPayment, PaymentId, Slot)| {
-            let is_open = |e: &SlotState| e.lock == Some(*id) && e.certified.is_none() && !e.forked;
-            !self.is_settled_otherwise(slot, id)
-                && slot.seq >= cx.ledger.cut_seq(&slot.payer)
-                && self.slots.get(slot).is_some_and(is_open)
-        };
-        let locked = state.locked.iter().filter_map(|index| state.item(index)).filter(waits);
-        let open: Vec<SignedPayment> = locked.map(|(payment, _, _)| payment.clone()).collect();
-        if open.is_empty() {
-            return;
-        }
-        let relocks = state.relocks.saturating_add(1);
-        if let Some(state) = self.batches.get_mut(&digest) {
-            state.relocks = relocks;
-        }
-        if relocks > 1 && cx.is_working() {
-            self.open_batch(cx, open);
-            self.settle(cx);
-        } else {
-            let me = cx.me().replica;
-            fetcher.hint(cx, me, digest);
-        }
-        cx.arm(relock_wait(cx, &digest, relocks), Timer::Locks(digest));
-    }
-
     /// A queued payment is given up: its slot is void, or another payment's, or it has waited too long.
     pub(crate) fn give_up(&mut self, cx: &mut Cx<'_>, slot: &Slot, reject: Reject) {
         if let Some(Pending { id, payment, .. }) = self.pool.remove(slot) {
@@ -507,11 +488,4 @@ impl Certify {
             cx.event(Event::GaveUp { id: queued, payment: Box::new(payment), reject });
         }
     }
-}
-
-/// Wait before the certificates of a batch's locks are sought again.
-pub(super) fn relock_wait(cx: &Cx<'_>, digest: &Digest, relocks: u32) -> u64 {
-    let relock_us = cx.wait_us(Wait::Lock);
-    let wait = if relocks == 0 { relock_us } else { relock_us.saturating_mul(1 << relocks.min(4)) / 4 };
-    cx.id.jitter(digest, wait)
 }

@@ -1,6 +1,6 @@
 //! Certificates, applying payments, applied records and finality (protocol.md 3.1, 5.1).
 
-use super::{BatchState, Certify, SlotState};
+use super::{BatchState, Certify, Need, Place, SlotState};
 use crate::archive;
 use crate::context::Cx;
 use crate::effect::{Event, Ignored, Stage};
@@ -15,19 +15,6 @@ use smt_types::vote::{Applied, Certificate, Vote, VotePart};
 use smt_types::{Address, Bitmap, Bounded, Digest, Epoch, PaymentId, ReplicaIndex, Signature, Slot};
 use std::collections::BTreeMap;
 
-/// What is here of a batch that a message names.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Recalled {
-    /// It is in the live window.
-    Live,
-    /// It is stored, and cuts have passed the slots that the message names.
-    Passed,
-    /// It is stored, and of a committee that has closed. Only a liar names it under the present one.
-    Closed,
-    /// It is not here.
-    Missing,
-}
-
 impl Certify {
     /// Votes for a batch, from anyone. Returns whether the cut may go on.
     pub(crate) fn on_certificate(
@@ -36,6 +23,7 @@ impl Certify {
         fetcher: &mut Fetcher,
         from: NodeId,
         certificate: Certificate,
+        need: Need,
     ) -> bool {
         let digest = certificate.header;
         if let Some(state) = self.batches.get(&digest) {
@@ -48,43 +36,40 @@ impl Certify {
             }
             return true;
         }
-        let count = certificate.votes.first().map_or(0, |part| part.bits.count());
-        let certified = certificate.certified(count, cx.id.committee.quorum());
-        let recalled = self.recall(cx, &digest, &certified);
-        match recalled {
-            Recalled::Live => {
+        let is_named = need != Need::None || planted(Bug::TakeEveryCertifiedBatch);
+        match archive::batch(cx.reader, &digest) {
+            // Only a liar names a batch of a closed committee under the present one.
+            Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => cx.ignore(Ignored::Unfit),
+            Some((batch, _)) if is_named && self.certifies_open(cx, &batch, &certificate) => {
+                self.take_guest(cx, digest, batch);
                 self.merge_certificate(cx, certificate);
                 self.settle(cx);
+                return true;
             }
-            Recalled::Passed => {
+            Some(_) => {
                 cx.ignore(Ignored::Decided);
                 send_applied(cx, from, &digest);
             }
-            Recalled::Closed => cx.ignore(Ignored::Unfit),
-            Recalled::Missing => {
+            None => {
                 cx.ignore(Ignored::NoBatch);
+                let count = certificate.votes.first().map_or(0, |part| part.bits.count());
                 // Never asked for at once: the answer to the answer would go round as fast as the network carries it.
-                if !certified.is_empty()
-                    && let Some(early) = fetcher.hint(cx, from.replica, digest)
-                {
+                let early = match is_named {
+                    _ if certificate.certified(count, cx.id.committee.quorum()).is_empty() => None,
+                    true => Some(fetcher.expect(cx.now, from.replica, digest)),
+                    false => fetcher.hint(cx, from.replica, digest),
+                };
+                if let Some(early) = early {
                     early.certificate = Some(certificate);
                 }
             }
         }
-        recalled == Recalled::Live
+        false
     }
 
-    /// Looks for a batch that is not live. One that was forgotten is taken back if a slot that `bits` name is open.
-    fn recall(&mut self, cx: &mut Cx<'_>, digest: &Digest, bits: &Bitmap) -> Recalled {
-        let Some((batch, _)) = archive::batch(cx.reader, digest) else { return Recalled::Missing };
-        if batch.header.committee != cx.id.committee.digest() {
-            return Recalled::Closed;
-        }
-        if !self.names_open(cx, &batch, bits) {
-            return Recalled::Passed;
-        }
-        self.take_back(cx, *digest, batch);
-        Recalled::Live
+    /// Whether a certificate proves a payment of a batch whose slot no cut has passed.
+    pub(super) fn certifies_open(&self, cx: &Cx<'_>, batch: &Batch, certificate: &Certificate) -> bool {
+        self.names_open(cx, batch, &certificate.certified(batch.header.count, cx.id.committee.quorum()))
     }
 
     /// Whether one of the slots that `bits` of a batch name is in no cut.
@@ -181,7 +166,8 @@ impl Certify {
 
     fn on_certified(&mut self, cx: &mut Cx<'_>, digest: Digest, fresh: &Bitmap) {
         let Certify { batches, slots, work, .. } = self;
-        let Some(state) = batches.get(&digest) else { return };
+        // Nothing is applied through a guest.
+        let Some(state) = batches.get(&digest).filter(|state| state.place == Place::Window) else { return };
         if state.since < cx.now {
             state.prefetch(slots, cx.ledger);
         }
@@ -333,28 +319,25 @@ impl Certify {
             check_own_applied(cx, &applied);
             return;
         }
-        let recalled = match self.batches.contains_key(&applied.header) {
-            true => Recalled::Live,
-            false => self.recall(cx, &applied.header, &applied.bits),
-        };
-        match recalled {
-            Recalled::Live => {
-                if self.batches.get(&applied.header).is_some_and(|state| state.lacks(&applied.bits)) {
-                    // Certified elsewhere, and neither certified nor applied here.
-                    fetcher.hint(cx, applied.replica, applied.header);
-                }
-                self.answer_told(cx, &applied);
-                self.merge_applied(cx, applied);
-                if !self.work.is_empty() {
-                    self.settle(cx);
-                }
+        if let Some(state) = self.batches.get(&applied.header) {
+            if state.lacks(&applied.bits) {
+                // Certified elsewhere, and neither certified nor applied here.
+                fetcher.hint(cx, applied.replica, applied.header);
             }
-            Recalled::Passed => {
+            self.answer_told(cx, &applied);
+            self.merge_applied(cx, applied);
+            if !self.work.is_empty() {
+                self.settle(cx);
+            }
+            return;
+        }
+        match archive::batch(cx.reader, &applied.header) {
+            Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => cx.ignore(Ignored::Unfit),
+            Some(_) => {
                 cx.ignore(Ignored::Decided);
                 keep_applied(cx, &applied);
             }
-            Recalled::Closed => cx.ignore(Ignored::Unfit),
-            Recalled::Missing => {
+            None => {
                 cx.ignore(Ignored::NoBatch);
                 if applied.open_epoch > archive::pruned(cx.reader)
                     && let Some(early) = fetcher.hint(cx, applied.replica, applied.header)
@@ -455,9 +438,12 @@ impl Certify {
 /// An applied record with our signature that somebody else holds: the store must have it.
 pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
     let mine = archive::applied_by(cx.reader, &applied.header, cx.me().replica);
-    // Its batch was live in the epoch before the one it names, and is deleted with the epoch that forgot it.
-    let live = Epoch(applied.open_epoch.0.saturating_sub(1));
-    let is_deleted = mine.is_none() && archive::was_batch_deleted(cx.reader, live);
+    let is_deleted = if planted(Bug::RetireForDeletedRecord) {
+        mine.is_none() && applied.open_epoch <= archive::pruned(cx.reader)
+    } else {
+        // A record that is here now says nothing of an older one, because a deleted batch can come back and be signed anew.
+        archive::was_applied_deleted(cx.reader, applied.open_epoch)
+    };
     if !is_deleted && mine.is_none_or(|mine| !applied.bits.is_subset(&mine.bits)) {
         cx.lost_record("an applied record");
     }

@@ -1,10 +1,9 @@
 //! The voter: one vote per (gateway, number), ever (protocol.md 3.3, 5.1).
 
-use super::gateway::relock_wait;
-use super::{BatchState, Certify, Position};
+use super::{BatchState, Certify, Need, Place};
 use crate::archive;
 use crate::clocks::{Limit, Stamp};
-use crate::context::{Cx, Timer};
+use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::fetch::{Early, Fetcher};
 use crate::planted::{Bug, planted};
@@ -26,6 +25,7 @@ impl Certify {
         from: NodeId,
         batch: Batch,
         first: Option<Vote>,
+        need: Need,
     ) -> bool {
         let header = &batch.header;
         let digest = header.digest();
@@ -38,9 +38,20 @@ impl Certify {
             self.two_batches(cx, &batch, other);
         }
         let is_used = known.is_some() || cx.is_number_deleted(number.0, number.1);
-        if is_used && live.is_none() && self.is_needed(cx, fetcher, &batch, &digest) {
-            // Forgotten, or another one has its number. It gets no vote, but what a quorum has certified or decided must be executed here too.
-            self.take_back(cx, digest, batch);
+        if !is_used && gateway == cx.me() {
+            // From here on this replica does not vote. But it must execute cuts that hold this batch.
+            cx.lost_record("a batch");
+        }
+        let refusal = if live.is_some() {
+            None
+        } else {
+            self.why_no_place(cx, &batch, is_used, from == gateway || need != Need::None)
+        };
+        if refusal.is_some() && self.is_needed(cx, fetcher, &batch, &digest, need) {
+            self.take_guest(cx, digest, batch);
+            if !is_used {
+                self.store_number(cx, &digest);
+            }
             self.merge_early(cx, fetcher.take_early(&digest));
             return true;
         }
@@ -58,17 +69,16 @@ impl Certify {
             }
             return false;
         }
-        if known.is_none() && gateway == cx.me() {
-            // From here on this replica does not vote. But it must execute cuts that hold this batch.
-            cx.lost_record("a batch");
-        }
-        if known.is_none() && self.is_overloaded(cx, gateway.replica) && !self.is_needed(cx, fetcher, &batch, &digest) {
-            cx.ignore(Ignored::Full);
+        if let Some(reason) = refusal {
+            if reason != Ignored::Full {
+                fetcher.drop_hint(&digest);
+            }
+            cx.ignore(reason);
             return false;
         }
         // A batch that comes from somebody else, because we asked for it, is answered all the same: its gateway may still wait for this vote.
         if live.is_none() {
-            self.take_in(cx, batch, digest);
+            self.take_in(cx, batch, digest, Place::Window);
         }
         if let Some(first) = first {
             // Counted with ours.
@@ -100,22 +110,39 @@ impl Certify {
         self.settle(cx);
     }
 
-    /// Whether a batch must be taken in although there is no room, or another one has its number: the cut names it, or a quorum has certified
-    /// payments in it that are in no cut.
-    fn is_needed(&self, cx: &Cx<'_>, fetcher: &Fetcher, batch: &Batch, digest: &Digest) -> bool {
-        fetcher.needs(digest, |certificate| {
-            self.names_open(cx, batch, &certificate.certified(batch.header.count, cx.id.committee.quorum()))
-        })
+    /// Why a batch that is not live gets no place in the window. `is_used`: its number has been answered. `is_wanted`: its gateway has sent it,
+    /// or the cut names it.
+    fn why_no_place(&self, cx: &Cx<'_>, batch: &Batch, is_used: bool, is_wanted: bool) -> Option<Ignored> {
+        if is_used && !planted(Bug::RecomputeVote) {
+            Some(Ignored::Known)
+        } else if !is_wanted && !self.names_open(cx, batch, &Bitmap::from_fn(batch.header.count, |_| true)) {
+            // Otherwise a liar could fill an honest gateway's places with old batches that this replica has missed.
+            Some(Ignored::Decided)
+        } else if self.is_overloaded(cx, batch.header.gateway) {
+            Some(Ignored::Full)
+        } else {
+            repeats_a_slot(batch).then_some(Ignored::Unfit)
+        }
     }
 
-    /// Adds a batch to the live window. Nothing is decided here.
-    pub(crate) fn take_in(&mut self, cx: &mut Cx<'_>, batch: Batch, digest: Digest) {
+    /// Whether a batch without a place must come in as a guest. What only a report or a proposal names needs a certificate first, because a
+    /// liar can name any number of batches.
+    fn is_needed(&self, cx: &Cx<'_>, fetcher: &Fetcher, batch: &Batch, digest: &Digest, need: Need) -> bool {
+        let is_certified =
+            || fetcher.early_certificate(digest).is_some_and(|votes| self.certifies_open(cx, batch, votes));
+        need == Need::Decided || ((need == Need::Claimed || planted(Bug::TakeEveryCertifiedBatch)) && is_certified())
+    }
+
+    /// Makes a batch live. Nothing is decided here.
+    pub(crate) fn take_in(&mut self, cx: &mut Cx<'_>, batch: Batch, digest: Digest, place: Place) {
         let header = &batch.header;
         self.numbers.entry((header.gateway, header.number)).or_insert(digest);
-        let load = self.load.entry(header.gateway).or_default();
-        load.batches = load.batches.saturating_add(1);
-        load.payments = load.payments.saturating_add(usize::from(header.count));
-        let mut state = BatchState::new(cx.now, batch);
+        if place == Place::Window {
+            let load = self.load.entry(header.gateway).or_default();
+            load.batches = load.batches.saturating_add(1);
+            load.payments = load.payments.saturating_add(usize::from(header.count));
+        }
+        let mut state = BatchState::new(cx.now, batch, place);
         state.prefetch(&self.slots, cx.ledger);
         let mut contested = Vec::new();
         for index in 0..state.count() {
@@ -127,6 +154,9 @@ impl Certify {
                 state.passed.set(index);
             }
             let entry = self.slots.entry(slot).or_default();
+            if let Some(locked) = self.locks.sleeping(cx.reader, &slot) {
+                entry.lock = Some(locked.payment.id());
+            }
             entry.add_position((id, digest, index));
             if entry.is_contested() || (!self.rivals.is_empty() && self.rivals.contains_key(&slot)) {
                 contested.push(slot);
@@ -151,25 +181,28 @@ impl Certify {
         }
     }
 
-    /// Whether a gateway has as much in the live window as its share of a cut allows.
+    /// Whether a gateway has used up its share of the window.
     pub(crate) fn is_overloaded(&self, cx: &Cx<'_>, gateway: ReplicaIndex) -> bool {
         let load = self.load.get(&gateway).copied().unwrap_or_default();
-        load.batches >= cx.id.share_of(cx.id.params.window_batches)
-            || load.payments >= cx.id.share_of(cx.id.params.window_payments)
+        load.batches >= cx.id.gateway_batches() || load.payments >= cx.id.share_of(cx.id.params.window_payments)
     }
 
     /// Stores a batch under its number. Of several with one number, that is the one voted on.
     fn store_batch(&mut self, cx: &mut Cx<'_>, digest: &Digest, vote: Option<Vote>) {
+        self.keep_batch(cx, digest, vote);
+        self.store_number(cx, digest);
+    }
+
+    fn store_number(&self, cx: &mut Cx<'_>, digest: &Digest) {
         let Some(state) = self.batches.get(digest) else { return };
         let key = archive::number_key(cx.id.committee.since(), state.batch.header.gateway, state.batch.header.number);
-        self.keep_batch(cx, digest, vote);
         cx.write(archive::put(Column::Number, key, digest));
     }
 
     pub(super) fn keep_batch(&self, cx: &mut Cx<'_>, digest: &Digest, vote: Option<Vote>) {
         let Some(state) = self.batches.get(digest) else { return };
         cx.write(archive::put(Column::Batch, digest.0.to_vec(), &(&state.batch, &vote)));
-        cx.write(archive::put(Column::Live, digest.0.to_vec(), &()));
+        cx.write(archive::put(Column::Live, digest.0.to_vec(), &(state.place == Place::Window)));
     }
 
     /// Votes on a live batch. Batch and vote are one synced record, and the vote leaves after it.
@@ -228,14 +261,14 @@ impl Certify {
             let entry = self.slots.get(&slot);
             let other_lock = entry.and_then(|e| e.lock).filter(|lock| *lock != id && !planted(Bug::IgnoreLock));
             let in_the_way = || {
-                let other = self.payment_at(&slot, |other| *other != id);
+                let other = self.payment_at(cx.reader, &slot, |other| *other != id);
                 Some(other.map_or(VoteRefusal::Frozen, |payment| VoteRefusal::Locked(Box::new(payment))))
             };
             let refusal = if slot.payer.shard(network.level) != cx.me().shard || payment.payment.network != network.id {
                 Some(VoteRefusal::Frozen)
             } else if entry.is_some_and(|e| e.void) {
                 Some(VoteRefusal::SeqPassed(next))
-            } else if self.is_frozen(&slot) || self.is_settled_otherwise(&slot, &id) {
+            } else if self.is_frozen(&slot) {
                 Some(VoteRefusal::Frozen)
             } else if entry.is_some_and(|e| e.certified == Some(id) || e.applied == Some(id)) {
                 Some(VoteRefusal::Certified)
@@ -262,38 +295,6 @@ impl Certify {
             advice.extend(refusal.map(|refusal| (index, refusal)));
         }
         (bits, advice)
-    }
-
-    /// Locks the slots that a vote of ours accepts, and arms a timer for those that get no certificate.
-    pub(crate) fn lock(&mut self, cx: &mut Cx<'_>, digest: &Digest, bits: &Bitmap) {
-        let Certify { batches, slots, .. } = self;
-        let Some(state) = batches.get_mut(digest) else { return };
-        // Older batches with the same payments.
-        let mut older: Vec<Position> = Vec::new();
-        for index in bits.iter() {
-            let Some((_, id, slot)) = state.item(index) else { continue };
-            let entry = slots.entry(slot).or_default();
-            if entry.lock.is_none_or(|lock| lock == id) || planted(Bug::IgnoreLock) {
-                entry.lock = Some(id);
-                state.locked.set(index);
-                let others = entry.positions.iter().filter(|(other, batch, _)| *other == id && batch != digest);
-                older.extend(others.map(|(_, batch, index)| (*batch, *index)));
-            }
-        }
-        if state.locked.is_empty() {
-            return;
-        }
-        let mut relocks = state.relocks;
-        for (batch, index) in older {
-            if let Some(state) = batches.get_mut(&batch).filter(|state| state.locked.get(index)) {
-                state.locked.clear(index);
-                relocks = relocks.max(state.relocks);
-            }
-        }
-        if let Some(state) = batches.get_mut(digest) {
-            state.relocks = relocks;
-        }
-        cx.arm(relock_wait(cx, digest, relocks), Timer::Locks(*digest));
     }
 
     /// Batches whose certificates explain the bits refused as certified, but for payments that `to` is known to have applied.
@@ -362,4 +363,12 @@ impl Certify {
             cx.record_misbehaviour(Evidence::Batches(pair), batch.header.gateway);
         }
     }
+}
+
+/// Whether a batch has two payments at one slot. No honest gateway makes such a batch, and the work for a slot grows with its payments.
+fn repeats_a_slot(batch: &Batch) -> bool {
+    let mut slots: Vec<_> =
+        batch.payments.iter().map(|signed| (signed.payment.seq, signed.payment.payer.as_bytes())).collect();
+    slots.sort_unstable();
+    !smt_types::codec::ascends(&slots, |slot| *slot)
 }

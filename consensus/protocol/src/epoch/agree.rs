@@ -12,6 +12,7 @@ use crate::order::failover::PATIENCE_MAX;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
+use crate::timeouts::Wait;
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
@@ -47,7 +48,7 @@ impl EpochState {
         };
         // A sequencer that has just died must not hold up the cut. It is the last to suspect itself anyway.
         let sequencer = Some(log.sequencer).filter(|_| self.announced.is_none() && log.patience < PATIENCE_MAX);
-        let lists_all = |report: &Report| own.contested.iter().all(|entry| report.lists(&entry.slot));
+        let lists_all = |report: &Report| own.contested.iter().all(|slot| report.lists(slot));
         (own.doubt && awaits(&|report| report.doubt, sequencer))
             || (!own.contested.is_empty() && awaits(&lists_all, None))
             || own.approvals.iter().any(|approval| {
@@ -124,13 +125,16 @@ impl Parts {
         if epoch.reports.len() < quorum || (epoch.propose_armed && cx.now < epoch.propose_at) {
             return None;
         }
-        let held = Held { certify, links, order };
+        let held = Held { certify, order };
         let backed: Vec<&Report> = epoch.reports.values().filter(|report| held.backs(cx, report)).collect();
         let all = backed.len().saturating_add(usize::from(epoch.left_out(cx.id).is_some())) >= cx.id.committee.size();
         let awaits = epoch.awaits_quorum(cx, &backed, order.log.cut()) && !planted(Bug::FirstQuorumDecides);
-        let grace = if awaits { QUORUM_GRACE_US } else { REPORT_GRACE_US };
+        // Credits that this replica has missed can be fetched in a round trip, and would otherwise wait for the next cut.
+        let lacks_credits = links.lacks_reported(cx, &backed);
+        let fetching = if lacks_credits { cx.wait_us(Wait::Answer).saturating_add(cx.id.params.ask_us / 4) } else { 0 };
+        let grace = if awaits { QUORUM_GRACE_US } else { REPORT_GRACE_US.max(fetching) };
         let waited = cx.now.saturating_sub(epoch.last_report_at) >= grace;
-        if backed.len() < quorum || (!all && !waited) {
+        if backed.len() < quorum || ((!all || lacks_credits) && !waited) {
             // Looked at again then, or when another report is here, and not with every payment.
             epoch.propose_at = cx.now.saturating_add(REPORT_GRACE_US / 2);
             if !epoch.propose_armed {
@@ -152,6 +156,12 @@ impl Parts {
             return None;
         };
         let causes = epoch.causes(cx, held, &value).join(Stamp::new(value.lamport, value.dense));
+        let causes = value
+            .consumed
+            .iter()
+            .filter_map(|point| links.stamp(cx, point))
+            .fold(causes, Stamp::join)
+            .join(cx.clocks.least_next_cut(cx.now));
         Stamp { lamport: value.lamport, dense: value.dense } = cx.clocks.stamp_above(cx.now, causes)?;
         Some((value, chosen))
     }
@@ -174,9 +184,9 @@ impl Parts {
             self.take_view_change(change.clone());
         }
         self.follow_views(cx);
-        let Parts { certify, epoch, links, order, .. } = self;
+        let Parts { certify, epoch, order, .. } = self;
         let known = epoch.proposals.get(&proposal.view);
-        if known.is_none_or(|known| !epoch.is_valid(cx, Held { certify, links, order }, known)) {
+        if known.is_none_or(|known| !epoch.is_valid(cx, Held { certify, order }, known)) {
             if let Some(old) = known.map(|old| old.value.digest())
                 && !epoch.keeper.is_voted(&old)
             {
@@ -213,12 +223,18 @@ impl Parts {
         }
         let lacking = proposal.value.bits.iter().find(|entry| !certify.holds_entry(entry));
         epoch.lacking = lacking.map(|entry| (view, entry.clone()));
+        // What is vouched for must not depend on this replica's own header, because a source could give each replica another one.
+        let stamp = Stamp::new(proposal.value.lamport, proposal.value.dense);
+        let has_credits = |point| match epoch.vouches(cx.id, proposal, point) {
+            true => links.has_fetched(point),
+            false => links.holds(point) && links.stamp(cx, point).is_none_or(|header| stamp.is_above(header)),
+        };
         if epoch.lacking.is_some()
-            || !proposal.value.consumed.iter().all(|source| links.holds(cx, source))
-            || !certify.holds_settled(&proposal.value)
+            || !proposal.value.consumed.iter().all(has_credits)
+            || !links.keeps_within_supply(cx, epoch.header.supply, &proposal.value)
             // Also one that is proposed again, without reports. All that is held here is stored before the vote leaves.
             || order.log.missing(proposal.value.log.end).is_some()
-            || !epoch.is_valid(cx, Held { certify, links, order }, proposal)
+            || !epoch.is_valid(cx, Held { certify, order }, proposal)
         {
             return;
         }

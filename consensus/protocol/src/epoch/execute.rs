@@ -2,7 +2,7 @@
 
 use super::OpenHeader;
 use crate::archive;
-use crate::certify::{Certify, Position, SlotState};
+use crate::certify::{Certify, Place, Position, SlotState};
 use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
 use crate::index::{JoinedPayment, Owed};
@@ -83,7 +83,7 @@ impl Parts {
             if !self.certify.batches.contains_key(&entry.header)
                 && let Some((batch, _)) = archive::batch(cx.reader, &entry.header)
             {
-                self.certify.take_back(cx, entry.header, batch);
+                self.certify.take_guest(cx, entry.header, batch);
             }
         }
         cx.clocks.see_decision(&decision);
@@ -178,8 +178,8 @@ impl Parts {
         certify.index.owe(cx, owed);
         certify.close_batches(cx, value);
         certify.note_passed(cx);
-        cx.clocks.execute(&decision);
-        links.consume(value);
+        cx.clocks.execute(cx.now, &decision);
+        links.consume(cx, value);
         order.execute(cx, value);
         epoch.decided = value.epoch;
         epoch.base = digest;
@@ -218,7 +218,7 @@ impl Parts {
     /// Drops what no cut needs any more. One that is being executed needs its batches.
     pub(crate) fn forget(&mut self, cx: &mut Cx<'_>) {
         if self.epoch.executing.is_none() {
-            self.certify.forget(cx, self.epoch.decided);
+            self.certify.forget(cx, self.epoch.decided, self.epoch.decision.as_ref().map(|next| &next.value));
         }
     }
 }
@@ -228,7 +228,8 @@ impl Certify {
     fn close_slots(&mut self, cx: &mut Cx<'_>, owed: &Owed) {
         for payments in owed.payments().chunks(PREFETCH_MAX) {
             self.slots.prefetch_values(payments.iter().map(|payment| &payment.slot), SlotState::touch);
-            for JoinedPayment { slot, id, .. } in payments {
+            for JoinedPayment { slot, id, payee, .. } in payments {
+                self.locks.stir(cx, *payee);
                 let entry = self.slots.entry(*slot).or_default();
                 entry.certified.get_or_insert(*id);
                 entry.credited = true;
@@ -254,6 +255,10 @@ impl Certify {
             if let Some(state) = self.batches.get_mut(&entry.header) {
                 state.decided.join(&entry.bits);
                 state.decided_at = value.epoch;
+                if state.place != Place::Window {
+                    // Its payments can be signed as applied only now.
+                    self.dirty.insert(entry.header);
+                }
             }
             self.recount(cx, entry.header);
         }

@@ -16,7 +16,7 @@ use smt_types::batch::BatchPath;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::evidence::{Evidence, Omission};
 use smt_types::message::{Message, NodeId};
-use smt_types::report::{CONTESTED_BYTES, Report};
+use smt_types::report::{CONTESTED_BYTES, Report, SOURCE_BYTES};
 use smt_types::{Bounded, Canonical as _, Digest, Signature, SignedPayment};
 
 /// Early cuts that suspicions may bring about in a row: enough to get past several dead sequencers.
@@ -48,7 +48,7 @@ impl Parts {
         schedule(cx);
         if self.epoch.reports.contains_key(&cx.me().replica) {
             // The last cut is late, and what each cut clears away must not wait for it.
-            self.certify.forget(cx, self.epoch.decided);
+            cx.arm(0, Timer::Forget);
         } else if self.epoch.may_report(cx) {
             self.sign_report(cx);
         }
@@ -66,15 +66,14 @@ impl Parts {
             certify.open_epoch = epoch.open_epoch(me);
             return;
         }
-        // Never too many while gateways and voters hold back. Signing less than the truth would be worse than waiting.
-        let Ok(bits) = Bounded::new(certify.unjoined_bits()) else { return };
-        let sources = links.source_counts(cx);
+        let bits = Bounded::new(certify.unjoined_bits())
+            .expect("only batches in the window are listed, and it is no larger than a report");
         // From a suspicion on, this replica signs nothing for the log until the cut has been executed.
         let suspects = order.suspects(cx, epoch);
         let LogReport { log, doubt } = order.log.report(suspects);
         // The value will be stamped above this report. So a lying proposer cannot hold the time back by more than clocks may differ.
         let recent = Stamp::at(cx.now.saturating_sub(MAX_DRIFT_US));
-        let causes = Held { certify, links, order }.causes(&bits, &sources, log);
+        let causes = Held { certify, order }.causes(&bits, log);
         let Stamp { lamport, dense } = causes.join(epoch.stamp()).join(recent);
         let committee = &cx.id.committee;
         let mut report = Report {
@@ -87,7 +86,7 @@ impl Parts {
             base: epoch.base,
             bits,
             contested: Bounded::default(),
-            sources: Bounded::truncated(sources),
+            sources: Bounded::default(),
             lamport,
             dense,
             log,
@@ -95,10 +94,15 @@ impl Parts {
             approvals: Bounded::truncated(epoch.approvals(cx.id)),
             signature: Signature([0; 64]),
         };
-        let room = Report::bytes_max(committee.size()).saturating_sub(report.to_bytes().len());
-        // A closing cut decides no contested slot.
-        let room = if epoch.replaced().is_some() { 0 } else { room / CONTESTED_BYTES };
-        report.contested = Bounded::truncated(certify.contested_slots(cx, room));
+        // Contested slots may take half of the room that is left, and sources the rest. A closing cut decides no contested slot.
+        let room = Report::bytes_max(committee.quorum()).saturating_sub(report.to_bytes().len());
+        let slots = if epoch.replaced().is_some() { 0 } else { room / 2 / CONTESTED_BYTES };
+        report.contested = Bounded::truncated(certify.contested_slots(cx, slots));
+        let room = room.saturating_sub(report.contested.len().saturating_mul(CONTESTED_BYTES));
+        report.sources =
+            Bounded::truncated(links.offer(cx, epoch.header.supply, room / SOURCE_BYTES, |_, held| held.last()));
+        let headers = report.sources.iter().filter_map(|point| links.stamp(cx, point));
+        Stamp { lamport: report.lamport, dense: report.dense } = headers.fold(Stamp::new(lamport, dense), Stamp::join);
         report.signature = cx.id.signer.sign(&report.digest());
         certify.freeze(&report);
         cx.write(archive::put(Column::Report, archive::view_key(number, view), &report));

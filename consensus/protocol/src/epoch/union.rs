@@ -1,7 +1,7 @@
 //! The union of reports (protocol.md 4.2): of sets of payments, never of counts or sums.
 
-use smt_types::report::{BatchBits, Report, SourceCount};
-use smt_types::{BatchNumber, Bitmap, DenseTime, Digest, Lamport, ReplicaIndex, ShardAddress};
+use smt_types::report::{BatchBits, Report};
+use smt_types::{BatchNumber, Bitmap, DenseTime, Digest, Lamport, ReplicaIndex};
 use std::collections::BTreeMap;
 
 /// What q reports together say.
@@ -9,8 +9,6 @@ use std::collections::BTreeMap;
 pub struct Union {
     /// Per batch the OR of the reported bits, ascending.
     pub bits: Vec<BatchBits>,
-    /// Per source the newest count, ascending.
-    pub consumed: Vec<SourceCount>,
     /// The largest Lamport value.
     pub lamport: Lamport,
     /// The largest dense time.
@@ -23,7 +21,6 @@ pub struct Union {
 #[must_use]
 pub fn union<'a>(reports: impl Iterator<Item = &'a Report>) -> Option<Union> {
     let mut bits: BTreeMap<(ReplicaIndex, BatchNumber, Digest), Bitmap> = BTreeMap::new();
-    let mut consumed: BTreeMap<ShardAddress, SourceCount> = BTreeMap::new();
     let (mut lamport, mut dense) = (Lamport(0), DenseTime::ZERO);
     for report in reports {
         for entry in report.bits.iter() {
@@ -32,19 +29,10 @@ pub fn union<'a>(reports: impl Iterator<Item = &'a Report>) -> Option<Union> {
                 return None;
             }
         }
-        for source in report.sources.iter() {
-            let known = consumed.entry(source.source).or_insert(*source);
-            // Equal counts may stand under several headers: the smallest (epoch, digest) makes the union a function of the set.
-            let newer = (source.count, std::cmp::Reverse((source.epoch, source.header)))
-                > (known.count, std::cmp::Reverse((known.epoch, known.header)));
-            if newer {
-                *known = *source;
-            }
-        }
         lamport = lamport.max(report.lamport);
         dense = dense.max(report.dense);
     }
     let bits =
         bits.into_iter().map(|((gateway, number, header), bits)| BatchBits { gateway, number, header, bits }).collect();
-    Some(Union { bits, consumed: consumed.into_values().collect(), lamport, dense })
+    Some(Union { bits, lamport, dense })
 }

@@ -1,4 +1,4 @@
-//! What a cut decides about contested slots (protocol.md 5.2: keep, settle, void, wait).
+//! What a cut decides about contested slots (protocol.md 5.2: keep, void, wait).
 
 use crate::archive;
 use crate::certify::Certify;
@@ -8,21 +8,7 @@ use crate::planted::{Bug, planted};
 use crate::ports::Ledger;
 use smt_types::report::{BatchBits, MAX_CONTESTED, Report};
 use smt_types::{Address, Bitmap, CutValue, Digest, PaymentId, Seq, Slot};
-use std::collections::{BTreeMap, BTreeSet};
-
-/// What a cut says of contested slots, both lists ascending.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Ruling {
-    pub(crate) voids: Vec<Slot>,
-    pub(crate) settled: Vec<(Slot, PaymentId)>,
-}
-
-/// What the reports of a union say of one slot.
-#[derive(Default)]
-struct Listed {
-    reports: usize,
-    certified: BTreeSet<PaymentId>,
-}
+use std::collections::BTreeMap;
 
 /// The slots of the payments that `bits` name. All their batches must be held.
 struct Taken<'a> {
@@ -56,71 +42,30 @@ impl Certify {
     /// Freezes the slots that a report of this replica lists, but for those where the report contains a payment.
     pub(crate) fn freeze(&mut self, report: &Report) {
         let taken = Taken::new(self, &report.bits);
-        let open = report.contested.iter().map(|entry| entry.slot).filter(|slot| !taken.has(slot));
+        let open = report.contested.iter().copied().filter(|slot| !taken.has(slot));
         let open: Vec<Slot> = open.collect();
         self.frozen.extend(open);
     }
 
-    /// What a cut says of contested slots that is the union `bits` of `reports`.
-    pub(super) fn rule(&self, cx: &Cx<'_>, reports: &[Report], bits: &[BatchBits]) -> Ruling {
-        let mut listed: BTreeMap<Slot, Listed> = BTreeMap::new();
-        for entry in reports.iter().flat_map(|report| report.contested.iter()) {
-            if entry.slot.seq >= cx.ledger.cut_seq(&entry.slot.payer) && cx.me().shard.contains(&entry.slot.payer) {
-                let known = listed.entry(entry.slot).or_default();
-                known.reports = known.reports.saturating_add(1);
-                if !planted(Bug::VoidCertified) {
-                    known.certified.extend(entry.certified.iter().map(|(id, _, _)| *id));
-                }
-            }
+    /// The slots that a cut voids which is the union `bits` of `reports`, ascending: each is its payer's next, and all reports list it.
+    pub(super) fn voids(&self, cx: &Cx<'_>, reports: &[Report], bits: &[BatchBits]) -> Vec<Slot> {
+        let mut listed: Vec<Slot> = reports.iter().flat_map(|report| report.contested.iter().copied()).collect();
+        listed.sort_unstable();
+        listed.dedup();
+        listed.retain(|slot| reports.iter().all(|report| report.lists(slot)) || planted(Bug::VoidUnlisted));
+        if !listed.is_empty() {
+            let taken = Taken::new(self, bits);
+            listed.retain(|slot| cx.me().shard.contains(&slot.payer) && slot.seq == taken.next(cx.ledger, slot.payer));
         }
-        if listed.is_empty() && self.settled.is_empty() {
-            return Ruling::default();
-        }
-        let taken = Taken::new(self, bits);
-        let mut settled = self.settled.clone();
-        settled.retain(|slot, _| !taken.has(slot));
-        let mut voids = Vec::new();
-        for (slot, Listed { reports: listing, certified }) in listed {
-            if taken.has(&slot) || settled.contains_key(&slot) {
-                continue;
-            }
-            let mut ids = certified.into_iter();
-            match (ids.next(), ids.next()) {
-                (Some(id), None) if settled.len() < MAX_CONTESTED => drop(settled.insert(slot, id)),
-                // Two certificates: beyond the fault bound, and no cut decides for one of them.
-                (Some(_), _) => {}
-                (None, _) => {
-                    let all = listing == reports.len() || planted(Bug::VoidUnlisted);
-                    if all && slot.seq == taken.next(cx.ledger, slot.payer) && voids.len() < MAX_CONTESTED {
-                        voids.push(slot);
-                    }
-                }
-            }
-        }
-        Ruling { voids, settled: settled.into_iter().collect() }
+        listed.truncate(MAX_CONTESTED);
+        listed
     }
 
-    /// Batches whose certificates a report claims for contested slots and that are not held here.
-    pub(super) fn lacking_claims<'a>(&'a self, report: &'a Report) -> impl Iterator<Item = Digest> + 'a {
-        let holds = |slot: &Slot, (id, digest, index): &(PaymentId, Digest, u16)| {
-            let state = self.batches.get(digest).filter(|state| state.certified.get(*index));
-            state.and_then(|state| state.item(*index)).is_some_and(|(_, i, s)| (i, s) == (*id, *slot))
-        };
-        let claims = report.contested.iter().flat_map(|entry| entry.certified.iter().map(|claim| (&entry.slot, claim)));
-        claims.filter(move |(slot, claim)| !holds(slot, claim)).map(|(_, (_, digest, _))| *digest)
-    }
-
-    /// Whether the certificates of all settled slots are held here.
-    pub(super) fn holds_settled(&self, value: &CutValue) -> bool {
-        value.settled.iter().all(|(slot, id)| self.certified_position(slot, id).is_some())
-    }
-
-    /// The cut of `value` has been executed: contested slots are free again, settled, or void.
+    /// The cut of `value` has been executed: contested slots are free again, or void.
     pub(super) fn unlock(&mut self, cx: &mut Cx<'_>, value: &CutValue, displaced: &[(Slot, PaymentId)]) {
         for slot in std::mem::take(&mut self.frozen) {
             self.look_at(slot.payer);
         }
-        self.settled = value.settled.iter().copied().collect();
         for (slot, id) in displaced {
             let Certify { slots, batches, .. } = self;
             let Some(entry) = slots.get_mut(slot).filter(|entry| entry.applied == Some(*id)) else { continue };
@@ -133,12 +78,6 @@ impl Certify {
                 }
             }
         }
-        for (slot, id) in value.settled.iter() {
-            if self.pool.get(slot).is_some_and(|pending| pending.id != *id) {
-                self.give_up(cx, slot, Reject::SeqConflict { seq: slot.seq, other: *id });
-            }
-            self.look_at(slot.payer);
-        }
         for slot in value.voids.iter() {
             self.void(cx, slot, value);
         }
@@ -148,6 +87,7 @@ impl Certify {
         let next = cx.ledger.account(&slot.payer).unwrap_or_default().next_seq;
         self.give_up(cx, slot, Reject::Void { seq: slot.seq, next });
         self.look_at(slot.payer);
+        self.locks.note_void(&slot.payer, next);
         let Some(entry) = self.slots.get_mut(slot) else { return };
         entry.void = true;
         let mut positions = entry.positions.clone();

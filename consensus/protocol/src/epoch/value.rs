@@ -3,21 +3,20 @@
 use super::EpochState;
 use super::execute::Named;
 use super::union::union;
-use super::unlock::Ruling;
 use super::vote_keeper::Opening;
 use crate::archive;
 use crate::certify::Certify;
 use crate::clocks::{Limit, Stamp};
-use crate::context::Cx;
-use crate::links::{Links, is_source};
+use crate::context::{Cx, Identity};
+use crate::links::{Links, Offer, is_source};
 use crate::order::Order;
 use crate::order::failover::{last_cut, next_cut};
 use crate::order::log::{Log, LogReport};
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
 use smt_types::cut::Proposal;
-use smt_types::report::{BatchBits, Report, SourceCount};
-use smt_types::{Bounded, CutValue, LogHead, LogPoint, ReplicaIndex, Slot};
+use smt_types::report::{BatchBits, MAX_PROPOSED_BYTES, Report, SOURCE_BYTES, SourceCount};
+use smt_types::{Bounded, CutValue, LogHead, LogPoint, ReplicaIndex, Slot, View};
 use std::collections::BTreeMap;
 
 impl Certify {
@@ -47,31 +46,27 @@ impl Certify {
 #[derive(Clone, Copy)]
 pub(super) struct Held<'a> {
     pub(super) certify: &'a Certify,
-    pub(super) links: &'a Links,
     pub(super) order: &'a Order,
 }
 
 impl Held<'_> {
-    /// Whether a report can join a cut: all that it names is held here, and explains its stamp. Every report passes here before it is used,
+    /// Whether a report can join a cut: all its batches and entries are held here, and explains its stamp. Every report passes here before it is used,
     /// however it came.
     pub(super) fn backs(self, cx: &Cx<'_>, report: &Report) -> bool {
         let is_near = || {
-            let limit = Limit::Report(self.causes(&report.bits, &report.sources, report.log));
+            let limit = Limit::Report(self.causes(&report.bits, report.log));
             cx.clocks.check(cx.now, limit, Stamp::new(report.lamport, report.dense)).is_some()
         };
         self.order.log.proves(report.log)
             && report.bits.iter().all(|entry| self.certify.holds_entry(entry))
-            && self.certify.lacking_claims(report).next().is_none()
-            && report.sources.iter().all(|source| is_source(cx, source) && self.links.holds(cx, source))
             && (is_near() || planted(Bug::JoinUncheckedStamp))
     }
 
-    /// The highest stamp among certified batches, the headers over credits, and a fixed entry. Quorums have accepted all of them.
-    pub(super) fn causes(self, bits: &[BatchBits], sources: &[SourceCount], log: LogPoint) -> Stamp {
+    /// The highest stamp among certified batches and a fixed entry. Quorums have accepted all of them.
+    pub(super) fn causes(self, bits: &[BatchBits], log: LogPoint) -> Stamp {
         let batches = bits.iter().filter_map(|entry| self.certify.batches.get(&entry.header));
         let batches = batches.map(|state| Stamp::new(state.batch.header.lamport, state.batch.header.dense));
-        let headers = sources.iter().filter_map(|source| self.links.stamp(source));
-        batches.chain(headers).chain(self.order.stamp_at(log.position)).fold(Stamp::default(), Stamp::join)
+        batches.chain(self.order.stamp_at(log.position)).fold(Stamp::default(), Stamp::join)
     }
 }
 
@@ -82,20 +77,49 @@ pub(super) fn check(cx: &Cx<'_>, certify: &Certify, links: &Links, value: &CutVa
     cx.ledger.check_cut(value, &payments, &credits)
 }
 
+/// Whether so many reports name a point of a source's chain that an honest replica which stays up has verified and stored those credits.
+fn is_attested(id: &Identity, reports: &[Report], point: &SourceCount) -> bool {
+    let agrees = |report: &&Report| {
+        report.source(point.source).is_some_and(|own| (own.count, own.chain) == (point.count, point.chain))
+    };
+    reports.iter().filter(agrees).count() > id.committee.size().saturating_sub(id.committee.quorum())
+}
+
 impl EpochState {
-    /// The value that is the union of `reports`, with the largest clocks among them instead of its own stamps.
+    /// Whether a proposal vouches for credits that it names, so that a replica may take them without a header. Only a valid proposal does.
+    pub(super) fn vouches(&self, id: &Identity, proposal: &Proposal, point: &SourceCount) -> bool {
+        let is_repeated = matches!(self.keeper.opening(proposal.view, &proposal.view_changes), Some(Opening::Bound(_)));
+        is_repeated || is_attested(id, &proposal.reports, point)
+    }
+
+    /// The credits that this replica proposes together with `reports`.
+    ///
+    /// A source may have given each replica another chain, so that only what reports attest is certain to be prepared. But replicas often hold
+    /// different lengths of the one chain of an honest source. So the first view names all that is held here, unless the reports dispute it.
+    fn credits_to_consume(&self, cx: &Cx<'_>, links: &Links, reports: &[Report]) -> Vec<SourceCount> {
+        let choose = |source, held: &Offer<'_>| {
+            let named = reports.iter().filter_map(|report| report.source(source));
+            let disputes = named.clone().filter(|point| !links.holds(point)).count();
+            if self.keeper.view() == View(0) && disputes <= cx.id.committee.liars() {
+                return held.last();
+            }
+            named.filter(|point| held.has(point) && is_attested(cx.id, reports, point)).map(|point| point.count).max()
+        };
+        links.offer(cx, self.header.supply, Report::bytes_max(cx.id.committee.quorum()) / SOURCE_BYTES, choose)
+    }
+
+    /// The value that is the union of `reports`, without credits, and with the largest clocks among them instead of its own stamps.
     pub(super) fn value_of(&self, cx: &Cx<'_>, certify: &Certify, log: &Log, reports: &[Report]) -> Option<CutValue> {
         let union = union(reports.iter())?;
-        let ruling = self.ruling(cx, certify, reports, &union.bits);
+        let voids = self.voids(cx, certify, reports, &union.bits);
         Some(CutValue {
             network: cx.id.network.id,
             shard: cx.me().shard,
             epoch: self.current(),
             base: self.base,
             bits: Bounded::new(union.bits).ok()?,
-            voids: Bounded::new(ruling.voids).ok()?,
-            settled: Bounded::new(ruling.settled).ok()?,
-            consumed: Bounded::new(union.consumed).ok()?,
+            voids: Bounded::new(voids).ok()?,
+            consumed: Bounded::default(),
             lamport: union.lamport,
             dense: union.dense,
             log: self.log_of(log, reports)?,
@@ -103,11 +127,9 @@ impl EpochState {
         })
     }
 
-    /// What a cut says of contested slots. A closing cut says nothing, and drops what earlier ones have settled: their certificates are void
-    /// after it, and the next committee would wait for them for ever.
-    fn ruling(&self, cx: &Cx<'_>, certify: &Certify, reports: &[Report], bits: &[BatchBits]) -> Ruling {
-        let closes = self.replaced().is_some() && !planted(Bug::KeepOldSettledSlots);
-        if closes { Ruling::default() } else { certify.rule(cx, reports, bits) }
+    /// The slots that a cut voids. A closing cut voids none.
+    fn voids(&self, cx: &Cx<'_>, certify: &Certify, reports: &[Report], bits: &[BatchBits]) -> Vec<Slot> {
+        if self.replaced().is_some() { Vec::new() } else { certify.voids(cx, reports, bits) }
     }
 
     /// What the cut that joins `reports` says of the log. `None` while their entries are not held here, and if the log has forked.
@@ -136,7 +158,7 @@ impl EpochState {
             .or_else(|| self.largest_union(cx, certify, links, log, reports))
     }
 
-    /// The union of all `reports` if it can be executed. If not, one of them is false: then of those that fit, the first ones first.
+    /// The union of all `reports` if it fits a message and can be executed. Otherwise that of as many as possible, the first ones first.
     fn largest_union(
         &self,
         cx: &Cx<'_>,
@@ -146,8 +168,13 @@ impl EpochState {
         reports: &[Report],
     ) -> Option<(CutValue, Vec<Report>)> {
         let possible = |reports: &[Report]| {
-            let value = self.value_of(cx, certify, log, reports)?;
-            check(cx, certify, links, &value).is_ok().then_some(value)
+            let mut value = self.value_of(cx, certify, log, reports)?;
+            value.consumed = Bounded::truncated(self.credits_to_consume(cx, links, reports));
+            borsh::object_length(&(&value, reports)).ok().filter(|bytes| *bytes <= MAX_PROPOSED_BYTES)?;
+            // No payment depends on the credits of its own cut, so a cut can always do without them.
+            let is_possible = |value: &CutValue| check(cx, certify, links, value).is_ok();
+            (is_possible(&value) || (!std::mem::take(&mut value.consumed).is_empty() && is_possible(&value)))
+                .then_some(value)
         };
         let sorted = |mut reports: Vec<Report>| {
             reports.sort_by_key(|report| report.replica);
@@ -172,8 +199,8 @@ impl EpochState {
     /// Of more reports than a quorum those that list contested slots, if a slot is freed by leaving the others out.
     fn prefer_listing(&self, cx: &Cx<'_>, certify: &Certify, log: &Log, reports: &[Report]) -> Option<Vec<Report>> {
         let mut listing: BTreeMap<Slot, usize> = BTreeMap::new();
-        for entry in reports.iter().flat_map(|report| report.contested.iter()) {
-            let count = listing.entry(entry.slot).or_default();
+        for slot in reports.iter().flat_map(|report| report.contested.iter()) {
+            let count = listing.entry(*slot).or_default();
             *count = count.saturating_add(1);
         }
         let quorum = cx.id.committee.quorum();
@@ -187,10 +214,10 @@ impl EpochState {
         (fewer.len() >= quorum && freed(&fewer) > freed(reports)).then_some(fewer)
     }
 
-    /// What a value has to be stamped above, as far as this replica knows.
+    /// What a value has to be stamped above, apart from the headers over its credits.
     pub(super) fn causes(&self, cx: &Cx<'_>, held: Held<'_>, value: &CutValue) -> Stamp {
         let round = Stamp::at(self.closing_round_end(cx.id).map_or(0, |end| end.saturating_add(1)));
-        held.causes(&value.bits, &value.consumed, value.log.end).join(self.stamp()).join(round)
+        held.causes(&value.bits, value.log.end).join(self.stamp()).join(round)
     }
 
     /// Whether a proposal follows from what it carries. The gate has checked its signatures.
@@ -215,13 +242,10 @@ impl EpochState {
             return false;
         }
         let Some(union) = union(proposal.reports.iter()) else { return false };
-        let ruling = self.ruling(cx, certify, &proposal.reports, &union.bits);
         let stamp = Stamp::new(value.lamport, value.dense);
         let causes = self.causes(cx, held, value);
         *value.bits == *union.bits
-            && *value.voids == *ruling.voids
-            && *value.settled == *ruling.settled
-            && *value.consumed == *union.consumed
+            && *value.voids == *self.voids(cx, certify, &proposal.reports, &union.bits)
             && self.log_of(log, &proposal.reports) == Some(value.log)
             && stamp.is_above(causes.join(Stamp::new(union.lamport, union.dense)))
             && cx.clocks.check(cx.now, Limit::Value(causes), stamp).is_some()

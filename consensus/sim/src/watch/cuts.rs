@@ -94,13 +94,10 @@ impl Watch {
                 value.dense
             );
         }
-        // The clock of a rogue or of a shard that has leapt moves no other, and a lying proposer may ignore a source's clock.
-        let proposer = NodeId { replica: ReplicaIndex(value.dense.replica), ..node };
-        let is_followed = |source: ShardAddress| ![self.rogue, self.leapt].contains(&Some(source));
-        for source in value.consumed.iter().filter(|named| is_followed(named.source) && !self.liars.contains(&proposer))
-        {
+        for source in value.consumed.iter().filter(|named| self.rogue != Some(named.source)) {
             let Some(header) = self.cuts.headers[&source.source].get(source.epoch.0 as usize) else { continue };
-            let later = header.lamport < value.lamport && header.dense < value.dense;
+            let is_far_ahead = self.clocks_stray && header.dense > value.dense;
+            let later = is_far_ahead || (header.lamport < value.lamport && header.dense < value.dense);
             hold!(
                 CLOCKS,
                 later,
@@ -200,7 +197,7 @@ impl Watch {
                     self.model.totals[source][at.0 as usize].sent.get(&header.shard).map_or(0, |(count, _)| *count);
                 hold!(
                     "4 cursor within outbox",
-                    *count <= issued || self.leapt.is_some() || !self.liars.is_empty(),
+                    *count <= issued || self.clocks_stray,
                     "{} has received {count} of {source}'s {issued} on a global cut",
                     header.shard
                 );

@@ -144,7 +144,7 @@ impl Watch {
         Ok(())
     }
 
-    /// What is final is in the cuts. Certificates and settled slots that no cut has passed are void.
+    /// What is final is in the cuts. Certificates that no cut has passed are void.
     fn close(&mut self, decision: &Decision) -> Check {
         let (value, committee) = (&decision.value, decision.commits.committee);
         let finals = self.seats.finals.remove(&committee).unwrap_or_default();
@@ -158,9 +158,7 @@ impl Watch {
                 self.seats.unreceipted.entry(id).or_default().push((entry.header, index));
             }
         }
-        for slots in [&mut self.certified, &mut self.listings.settled] {
-            slots.retain(|slot, id| !value.shard.contains(&slot.payer) || self.model.joined.contains_key(id));
-        }
+        self.certified.retain(|slot, id| !value.shard.contains(&slot.payer) || self.model.joined.contains_key(id));
         Ok(())
     }
 

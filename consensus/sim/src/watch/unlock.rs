@@ -1,7 +1,6 @@
 //! Contested slots: the rule of the cut, computed a second time from proposals; the freeze; and that nothing final is void.
 
 use crate::hold;
-use crate::store::Store;
 use crate::watch::{Check, Watch};
 use smt_types::cut::Proposal;
 use smt_types::message::NodeId;
@@ -16,8 +15,6 @@ const NAME: &str = "unlock";
 pub struct Listings {
     /// Slots that each replica's reports list, by epoch, with the payments applied there that the first such report named.
     listed: BTreeMap<(NodeId, Epoch), BTreeMap<Slot, BTreeSet<PaymentId>>>,
-    /// Slots that a cut has settled, and for which payment.
-    pub(super) settled: BTreeMap<Slot, PaymentId>,
 }
 
 impl Watch {
@@ -32,10 +29,10 @@ impl Watch {
 
     /// A report leaves: the slots that it lists are frozen from here on.
     pub(super) fn lists(&mut self, from: NodeId, report: &Report) {
-        for entry in report.contested.iter() {
-            let applied = self.applied_at(report, &entry.slot);
+        for slot in report.contested.iter() {
+            let applied = self.applied_at(report, slot);
             let listed = self.listings.listed.entry((from, report.epoch)).or_default();
-            listed.entry(entry.slot).or_insert(applied);
+            listed.entry(*slot).or_insert(applied);
         }
     }
 
@@ -51,16 +48,14 @@ impl Watch {
         Ok(())
     }
 
-    /// A proposal leaves: each slot it voids is listed by all its reports, applied in none and certified in none.
-    pub(super) fn unlocks(&mut self, from: NodeId, proposal: &Proposal, store: &Store) -> Check {
+    /// A proposal leaves: each slot it voids is listed by all its reports, and applied in none.
+    pub(super) fn unlocks(&self, from: NodeId, proposal: &Proposal) -> Check {
         if proposal.reports.is_empty() {
             return Ok(());
         }
         for slot in proposal.value.voids.iter() {
             for report in proposal.reports.iter() {
-                let listed = report.contested.iter().find(|entry| entry.slot == *slot);
-                let free = listed.is_some_and(|entry| entry.certified.is_empty());
-                hold!(NAME, free, "{from} voids {slot:?}, against the report of {}: {listed:?}", report.replica);
+                hold!(NAME, report.lists(slot), "{from} voids {slot:?}, against the report of {}", report.replica);
                 let applied = self.applied_at(report, slot);
                 hold!(
                     NAME,
@@ -70,30 +65,11 @@ impl Watch {
                 );
             }
         }
-        let claims = proposal.reports.iter().flat_map(|report| report.contested.iter());
-        for (id, batch, index) in claims.flat_map(|entry| entry.certified.iter()) {
-            self.certified(from, *id, batch, *index, store)?;
-        }
         Ok(())
     }
 
-    /// Invariant: a final payment is never void, and a slot that a cut has settled is its payment's until the committee closes.
-    pub(super) fn voids_nothing_final(&mut self, value: &CutValue) -> Check {
-        for (slot, id) in value.settled.iter() {
-            let first = *self.listings.settled.entry(*slot).or_insert(*id);
-            hold!(NAME, first == *id, "cut {} settles {slot:?} for {id}, an earlier one for {first}", value.epoch);
-        }
-        for (slot, id) in &self.listings.settled {
-            let void = value.voids.binary_search(slot).is_ok();
-            hold!(NAME, !void, "cut {} voids {slot:?}, which a cut has settled for {id}", value.epoch);
-            let kept = self.model.slots.get(slot).is_none_or(|kept| kept == id);
-            hold!(
-                NAME,
-                kept,
-                "cut {} keeps another payment at {slot:?} than {id}, for which it is settled",
-                value.epoch
-            );
-        }
+    /// Invariant: a final payment is never void.
+    pub(super) fn voids_nothing_final(&self, value: &CutValue) -> Check {
         if value.voids.is_empty() {
             return Ok(());
         }

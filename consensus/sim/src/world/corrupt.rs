@@ -67,7 +67,10 @@ impl World {
 
     /// The rogue shard signs its next header, and sends it to some replicas.
     pub(super) fn forge(&mut self) {
-        let Some(rogue) = self.rogue.as_mut().filter(|_| self.idle_at.is_none()) else { return };
+        // It goes on for a while after the faults, but then it lets the objects that it pays finish their work.
+        let Some(rogue) = self.rogue.as_mut().filter(|_| !self.calm || self.now < self.end + 10_000_000) else {
+            return;
+        };
         let (shard, wait) = (rogue.shard, rogue.pause(&mut self.random));
         let bundle = rogue.forge(&self.shape, self.now, &mut self.random);
         self.watch.forges(&bundle);

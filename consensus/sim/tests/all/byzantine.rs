@@ -145,7 +145,7 @@ fn report_of(lab: &Lab, node: usize) -> Report {
     sent.unwrap()
 }
 
-/// A gateway batches two payments of one slot. Reports list it if its payer has an account in the shard, so that nobody can fill
+/// A gateway makes two batches with payments of one slot. Reports list it if its payer has an account in the shard, so that nobody can fill
 /// them, and the state, with payers that are not there.
 #[test]
 fn reports_list_slots_of_accounts_alone() {
@@ -158,8 +158,10 @@ fn reports_list_slots_of_accounts_alone() {
             false => unknown.find(|o| owner.shard.contains(&pay(o, 0, payee.address, 1).payment.slot().payer)).unwrap(),
         };
         let rivals = [5, 6].map(|amount| pay(&payer, 0, payee.address, amount));
-        let batch = batch_of(&lab, 0, rivals.to_vec());
-        lab.hand(0, 1, Message::Batch(Box::new(batch), None));
+        for (number, rival) in (0..).zip(rivals) {
+            let batch = batch_of(&lab, number, vec![rival]);
+            lab.hand(0, 1, Message::Batch(Box::new(batch), None));
+        }
         lab.pass(1_100_000);
         assert_eq!(report_of(&lab, 1).contested.len(), listed, "payer of replica {payer_at}, known {known}");
     }
@@ -267,7 +269,17 @@ fn one_payer_keeps_nobody_out_of_reports() {
     (1..=1024).for_each(|seq| tell(&payer, seq));
     tell(&other, 0);
     lab.pass(1_000_000);
-    let listed = report_of(&lab, 1).contested;
-    assert_eq!(listed.len(), 1024);
-    assert!(listed.iter().any(|entry| entry.slot.payer == other.address));
+    assert_eq!(*report_of(&lab, 1).contested, [pay(&other, 0, payee.address, 5).payment.slot()]);
+    lab.live(2_000_000, |_| true);
+    assert_eq!(lab.replica(1).contested(), 0, "slots that no cut can decide are not kept");
+}
+
+#[test]
+fn a_batch_with_two_payments_at_one_slot_is_ignored() {
+    let (mut lab, payer, payee) = Lab::triad();
+    for (number, amounts) in [(0, [5, 6]), (1, [5, 5])] {
+        let batch = batch_of(&lab, number, amounts.map(|amount| pay(&payer, 0, payee.address, amount)).to_vec());
+        lab.hand(0, 1, Message::Batch(Box::new(batch), None));
+        assert!(lab.mail.is_empty() && lab.replica(1).live() == (0, 0));
+    }
 }

@@ -2,7 +2,6 @@
 //!
 //! In shards of three, seat 2 is replaced. Cut 1 announces that and replica 1 proposes it; cut 2 closes and replica 0 proposes it.
 
-use smt_consensus::archive;
 use smt_sim::closing::{Scene, Trial};
 use smt_sim::forge;
 use smt_sim::keys::StandIn;
@@ -87,25 +86,24 @@ pub(crate) fn forgetful_report() -> Check {
     trial.settle(1)
 }
 
-/// Cut 1 settles a slot whose payment waits for the one before. After the closing cut its payer spends the money on a third one.
-pub(crate) fn settled_slot_without_funds() -> Check {
+/// A certified payment waits for the one before it, and has a rival. After the closing cut its payer spends the money on a third one.
+pub(crate) fn certified_payment_without_funds() -> Check {
     let (mut trial, new) = approved(3);
     trial.lab.stop(2);
     let (payer, payee, thief) = (trial.lab.owner(0, 0), trial.lab.owner(0, 1).address, trial.lab.places[2].id);
-    let [before, settled, rival, all] =
+    let [before, certified, rival, all] =
         [(0, 5), (1, 5), (1, 6), (0, 400)].map(|(seq, sum)| pay(&payer, seq, payee, sum));
     trial.watch().liars.insert(thief);
-    [&before, &settled, &rival].into_iter().for_each(|payment| trial.watch().signed(payment));
-    let batch = forge::batch(&trial.lab, 2, 0, vec![before, settled.clone()]);
+    [&before, &certified, &rival].into_iter().for_each(|payment| trial.watch().signed(payment));
+    let batch = forge::batch(&trial.lab, 2, 0, vec![before, certified.clone()]);
     let vote = forge::vote(2, &batch, |index| index == 1);
     let batch = Message::Batch(Box::new(batch), Some(Box::new(vote)));
     trial.watch().hears(thief, &batch)?;
     for node in [0, 1] {
         trial.lab.hand(2, node, batch.clone());
-        trial.lab.hand(2, node, Message::Contested(Box::new([settled.clone(), rival.clone()])));
+        trial.lab.hand(2, node, Message::Contested(Box::new([certified.clone(), rival.clone()])));
     }
     trial.lab.live(700_000, |_| true);
-    assert_eq!(archive::decision(&trial.lab.places[0].store, Epoch(1)).unwrap().value.settled.len(), 1);
     trial.watch().liars.clear();
     trial.watch().signed(&all);
     trial.lab.submit(new, &all);

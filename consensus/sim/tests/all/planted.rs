@@ -88,7 +88,7 @@ fn caught(bug: Bug) -> Option<String> {
         return seeds(bug, SURVIVORS)
             .find_map(|seed| Some(format!("survivors {seed}: {}", survivors::run(seed).err()?)));
     }
-    let is_unlock = matches!(bug, Bug::VoidUnlisted | Bug::VoidCertified | Bug::IgnoreFreeze);
+    let is_unlock = matches!(bug, Bug::VoidUnlisted | Bug::IgnoreFreeze);
     let schedules = if is_unlock { SCHEDULES } else { 0 };
     let schedule = (0..schedules).find_map(|seed| {
         let (schedule, (name, what)) = slots::some(3, 1, seed).failed.pop()?;
@@ -196,7 +196,6 @@ fn every_planted_bug_of_a_closing_cut_is_caught() {
             Bug::ApplyAfterClosing => (closings::certificate_after_the_closing_reports(), "20"),
             Bug::JoinForgetfulReport => (closings::forgetful_report(), "19"),
             Bug::CountOldCertificates => (closings::certificate_after_the_closing_reports(), "1 "),
-            Bug::KeepOldSettledSlots => (closings::settled_slot_without_funds(), "progress"),
             Bug::AnnounceTwice => (closings::calm("wiped"), "20"),
             Bug::LeaveOutOfNine => (closings::calm("nine-rotated"), "progress"),
             _ => (closings::early_cut_after_the_closing_one(), "21"),

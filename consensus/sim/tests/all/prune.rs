@@ -208,16 +208,13 @@ fn what_was_deleted_is_not_taken_for_lost_and_what_is_lost_is() {
         assert_eq!(lab.replica(node).ledger().cut_seq(&a.address), Seq(3));
     }
 
-    // An applied record of a batch that this store has never had, signed after what is deleted.
-    let lost = forge::applied(
-        0,
-        lab.shape.network.committee(lab.places[0].id.shard).unwrap().digest(),
-        Digest([9; 32]),
-        Bitmap::from_fn(1, |_| true),
-        Epoch(horizon.epoch.0 + 1),
-    );
-    lab.hand(1, 0, Message::Applied(Box::new(lost)));
-    assert!(matches!(lab.replica(0).voting(), Voting::No(_)), "a lost record is still found out");
+    // A record names the second epoch after a cut if the next cut is late. Its batch may be forgotten meanwhile, and go with the earlier cut.
+    let committee = lab.shape.network.committee(lab.places[0].id.shard).unwrap().digest();
+    for (after, is_lost) in [(1, false), (2, true)] {
+        let missing = forge::applied(0, committee, Digest([9; 32]), Bitmap::from_fn(1, |_| true), Epoch(horizon.epoch.0 + after));
+        lab.hand(1, 0, Message::Applied(Box::new(missing)));
+        assert_eq!(matches!(lab.replica(0).voting(), Voting::No(_)), is_lost, "{after} epochs after the horizon");
+    }
 }
 
 #[test]

@@ -321,9 +321,9 @@ fn nothing_final_is_lost_with_the_closing_cut() {
 }
 
 #[test]
-fn certificates_and_settled_slots_end_with_their_committee() {
+fn certificates_end_with_their_committee() {
     assert_eq!(closings::certificate_after_the_closing_reports(), Ok(()));
-    assert_eq!(closings::settled_slot_without_funds(), Ok(()));
+    assert_eq!(closings::certified_payment_without_funds(), Ok(()));
 }
 
 #[test]

@@ -5,7 +5,23 @@ use smt_sim::{Options, Verdict, simulate, sweep};
 
 #[test]
 fn ten_seeds_pass() {
-    sweep_from_zero(10);
+    sweep_from_zero(10, Options::default());
+}
+
+#[test]
+fn thirty_seeds_with_small_limits_pass() {
+    small_seeds_pass(30);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn three_hundred_seeds_with_small_limits_pass() {
+    small_seeds_pass(300);
+}
+
+fn small_seeds_pass(count: u64) {
+    let totals = sweep_from_zero(count, Options { small: true, ..Options::default() });
+    assert!(totals.committees.keys().eq(&[3, 4, 9]), "{:?}", totals.committees);
 }
 
 #[test]
@@ -20,12 +36,12 @@ fn two_hundred_seeds_pass() {
     seeds_pass(200);
 }
 
-fn sweep_from_zero(count: u64) -> Totals {
+fn sweep_from_zero(count: u64, options: Options) -> Totals {
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
-    let totals = sweep(0, count, Options::default(), threads, 3, |_, _| {});
+    let totals = sweep(0, count, options, threads, 3, |_, _| {});
     for (seed, name, what) in &totals.failed {
         println!("seed {seed}: {name}: {what}");
-        println!("  again: scripts/sim --seed {seed}");
+        println!("  again: {}", options.command(*seed));
     }
     println!("{totals:?}");
     assert!(totals.failed.is_empty(), "{} seeds failed", totals.failed.len());
@@ -35,7 +51,7 @@ fn sweep_from_zero(count: u64) -> Totals {
 
 /// So many seeds also have to reach the rare events.
 fn seeds_pass(count: u64) {
-    let totals = sweep_from_zero(count);
+    let totals = sweep_from_zero(count, Options::default());
     assert!(totals.delivered > 25 * count, "objects get payments and messages: {}", totals.delivered);
     assert!(totals.overflowed > count, "cuts return what finds no room: {}", totals.overflowed);
     let (seats, rules) = totals.changes;

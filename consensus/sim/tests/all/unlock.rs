@@ -37,10 +37,10 @@ fn a_void_slot_frees_its_payer() {
     assert_eq!(lab.replica(0).stage(&lab.places[0].store, &slot, &id), Some(Stage::Void));
 }
 
-/// A value that settles a slot is prepared by two of three; one of them stops, and the third, which was away, has never seen the
-/// certificate. The value must be proposed again, and the third asks for what it lacks.
+/// Both replicas that are up freeze a slot before its certificate forms. Nobody has applied the payment, so the cut may void it. One of them stops
+/// after that value is prepared, and the third, which was away, finishes the cut.
 #[test]
-fn a_settled_slot_stalls_no_cut_when_its_gateway_stops() {
+fn a_certificate_that_nobody_has_applied_stalls_no_cut() {
     let (mut lab, payer, payee) = Lab::triad();
     let rivals = [5, 6].map(|amount| pay(&payer, 0, payee.address, amount));
     let id = rivals[0].payment.id();
@@ -59,14 +59,18 @@ fn a_settled_slot_stalls_no_cut_when_its_gateway_stops() {
     let is_commit = |message: &Message| matches!(message, Message::CutVote(vote) if vote.phase == Phase::Commit);
     lab.live(900_000, |mail| !is_commit(&mail.message));
     let (value, _) = archive::prepared(&lab.places[2].store, Epoch(1)).unwrap();
-    assert_eq!(*value.settled, [(rivals[0].payment.slot(), id)]);
+    assert_eq!(*value.voids, [rivals[0].payment.slot()]);
     lab.stop(0);
     lab.mail.clear();
     lab.start(1);
     lab.live(15_000_000, |_| true);
     for node in [1, 2] {
         assert!(lab.replica(node).decided() > Epoch(3), "node {node}: {:?}", lab.replica(node).decided());
-        assert!(lab.stages(node, Stage::Snapshotted).contains(&id));
+        assert_eq!(
+            (lab.replica(node).ledger().cut_seq(&payer.address), lab.balance(node, &payer.address)),
+            (Seq(1), 400)
+        );
+        assert!(lab.stages(node, Stage::Final).is_empty());
     }
 }
 

@@ -31,3 +31,14 @@ impl CreditBundle {
         self.header.changes.0.iter().find(|change| change.peer == self.destination).map(|change| change.sent)
     }
 }
+
+/// Credits without a header, from one replica of their destination to another. The receiver checks them against the chain that a cut names.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct ChainPart {
+    /// The shard that paid.
+    pub source: ShardAddress,
+    /// Number of the first credit below.
+    pub first: u64,
+    /// Consecutive credits from `first`.
+    pub credits: Bounded<Credit, MAX_BUNDLE_CREDITS>,
+}

@@ -7,10 +7,10 @@ use smt_types::clock::SierpinskiClock;
 use smt_types::crypto::Field;
 use smt_types::evidence::{Acceptance, BadPayment, Evidence, Omission, SignedBatchHeader, SignedHeader};
 use smt_types::log::{EntryHeader, LogVote, SignedEntryHeader};
-use smt_types::report::{BatchBits, ContestedSlot, SourceCount};
+use smt_types::report::{BatchBits, SourceCount};
 use smt_types::vote::{Applied, Vote};
 use smt_types::{
-    Bitmap, Bounded, Digest, Epoch, Lamport, PaymentId, Receipt, ReplicaIndex, Signature, SnapshotHeader, View, hash,
+    Bitmap, Bounded, Digest, Epoch, Lamport, Receipt, ReplicaIndex, Signature, SnapshotHeader, View, hash,
 };
 
 fn page(name: &str) -> String {
@@ -207,16 +207,12 @@ fn evidence_tables_are_the_encoding() {
             header: header.digest(),
             bits: vote.bits.clone(),
         }]),
-        contested: Bounded::truncated(vec![ContestedSlot {
-            slot: payment.payment.slot(),
-            payments: [PaymentId(Digest([2; 32])), PaymentId(Digest([3; 32]))],
-            certified: Bounded::truncated(vec![(PaymentId(Digest([2; 32])), Digest([4; 32]), 6)]),
-        }]),
+        contested: Bounded::truncated(vec![payment.payment.slot()]),
         sources: Bounded::truncated(vec![SourceCount {
             source: header.shard,
             count: 11,
             epoch: Epoch(3),
-            header: Digest([5; 32]),
+            chain: Digest([5; 32]),
         }]),
         lamport: Lamport(12),
         dense: header.dense,
@@ -242,12 +238,6 @@ fn evidence_tables_are_the_encoding() {
         &one,
         &payment.payment.payer.address().0,
         &payment.payment.seq.0.to_le_bytes(),
-        &[2; 32],
-        &[3; 32],
-        &one,
-        &[2; 32],
-        &[4; 32],
-        &6u16.to_le_bytes(),
         &one,
         &header.shard.to_bytes(),
         &11u64.to_le_bytes(),

@@ -136,7 +136,6 @@ impl Shard {
             base: Digest::ZERO,
             bits: Bounded::default(),
             voids: Bounded::default(),
-            settled: Bounded::default(),
             consumed: Bounded::default(),
             lamport: Lamport(epoch),
             dense: DenseTime::ZERO,

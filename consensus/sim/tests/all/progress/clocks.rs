@@ -2,8 +2,10 @@
 
 use super::*;
 use smt_consensus::Unordered;
+use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_sim::lab::Mail;
-use smt_types::Lamport;
+use smt_sim::shape::shape_with;
+use smt_types::{Lamport, Limits};
 
 const DAY_US: i64 = 86_400_000_000;
 
@@ -86,7 +88,7 @@ fn a_network_goes_on_after_all_its_clocks_are_set_back() {
         lab.live(2_500_000, |_| true);
         lab.submit(1, &pay(&lab.owner(0, 5), 0, lab.owner(0, 6).address, 5));
         lab.operate(0, 1, &call(&lab, 0, 0));
-        // The first shard's time stands still for a while, and so differs from that of the others.
+        // The first shard's time falls behind for a while, and so differs from that of the others.
         lab.live(3 * SECOND, |mail| mail.from >= other || mail.message.kind() != lost);
         lab.lose(|_| true);
         restart_with(&mut lab, all, 0);
@@ -94,6 +96,40 @@ fn a_network_goes_on_after_all_its_clocks_are_set_back() {
         lab.submit(other, &pay(&lab.owner(other, 0), 0, lab.owner(0, 7).address, 5));
         assert_works(&mut lab, &[0, 1, 2]);
         assert_eq!(credited(&lab, 0), 1, "{replicas} replicas, {lost} lost");
+    }
+}
+
+/// Two clocks of the first shard are an hour ahead for three seconds. Returns how many of 100 calls run after the correction, and after how many
+/// seconds a payment to another shard has arrived.
+fn after_an_hour_ahead() -> (usize, Option<u64>) {
+    // One second of this budget lasts for about thirty calls.
+    let mut lab = Lab::of(&shape_with(1, 3, Limits { bytes_per_second: 256 << 10, ..Limits::DEVELOPMENT }));
+    restart_with(&mut lab, [0, 1], DAY_US / 24);
+    lab.live(3 * SECOND, |_| true);
+    restart_with(&mut lab, [0, 1], 0);
+    lab.live(SECOND, |_| true);
+    lab.submit(0, &pay(&lab.owner(0, 0), 0, lab.owner(3, 0).address, 5));
+    let mut arrived_s = None;
+    for second in 0..10 {
+        (10 * second..10 * second + 10).for_each(|token| lab.operate(0, token, &call(&lab, token, 0)));
+        lab.live(SECOND, |_| true);
+        arrived_s = arrived_s.or((credited(&lab, 3) == 1).then_some(second + 1));
+    }
+    assert!((3_585..3_600).contains(&ahead_s(&lab)), "the shard's time has not gone back: {} s ahead", ahead_s(&lab));
+    assert!(lab.replica(3).cut_time_us() <= lab.now, "the other shard has not adopted it");
+    ((0..100).filter(|token| is_answered(&lab, *token)).count(), arrived_s)
+}
+
+#[test]
+fn neither_calls_nor_money_wait_for_a_time_that_was_wrong() {
+    let (calls, arrived_s) = after_an_hour_ahead();
+    assert!(calls == 100 && arrived_s.is_some_and(|seconds| seconds <= 3), "{calls} calls, {arrived_s:?}");
+    if ARE_BUILT_IN {
+        plant(Some(Bug::TimeStandsStill));
+        assert!(after_an_hour_ahead().0 < 100);
+        plant(Some(Bug::WaitForSourceClock));
+        assert_eq!(after_an_hour_ahead().1, None);
+        plant(None);
     }
 }
 

@@ -210,9 +210,10 @@ fn a_cut_is_stamped_above_the_header_of_its_credits() {
     lab.lose(|_| true);
     lab.stop(liar.0.into());
     let source = lab.places[4].id.shard;
-    let header = archive::header(&lab.places[4].store, source, lab.replica(4).decided()).unwrap().header;
+    let CertifiedHeader { header, changes, .. } =
+        archive::header(&lab.places[4].store, source, lab.replica(4).decided()).unwrap();
     let sources =
-        Bounded::truncated(vec![SourceCount { source, count: 1, epoch: header.epoch, header: header.digest() }]);
+        Bounded::truncated(vec![SourceCount { source, count: 1, epoch: header.epoch, chain: changes.0[0].sent.chain }]);
     let mut reports = proposal.reports.to_vec();
     let own = reports.iter_mut().find(|report| report.replica == liar).unwrap();
     own.sources = sources.clone();

@@ -61,7 +61,6 @@ impl Shard {
             base: Digest::ZERO,
             bits: Bounded::default(),
             voids: Bounded::default(),
-            settled: Bounded::default(),
             consumed: Bounded::default(),
             lamport: Lamport(epoch.0),
             dense: DenseTime::ZERO,
