@@ -14,7 +14,7 @@ use smt_types::report::Report;
 use smt_types::seat::MAX_HAND_OVERS;
 use smt_types::vote::{Applied, Certificate, Vote};
 use smt_types::{
-    Address, BatchNumber, Canonical, Committee, CutValue, Digest, Epoch, HandOver, OperationId, PaymentId,
+    Address, BatchNumber, Canonical, Committee, CutValue, Digest, Epoch, HandOver, OperationId, PaymentId, PublicKey,
     ReplicaIndex, Seq, ShardAddress, SignedPayment, Slot, Succession, View,
 };
 use std::sync::Arc;
@@ -300,6 +300,21 @@ pub fn retired(reader: &dyn Reader) -> Option<String> {
 /// The same for the key with this row.
 pub(crate) fn retired_at(reader: &dyn Reader, row: &[u8]) -> Option<String> {
     get(reader, Column::Retired, row)
+}
+
+/// Before a replica's key, in [`Column::Kept`].
+const HELD: &[u8] = b"held";
+
+/// The wall time at which this store first ran with `key`, microseconds; 0 after a first start. A node writes it before it uses the key.
+#[must_use]
+pub fn held_since(reader: &dyn Reader, key: &PublicKey) -> Option<u64> {
+    get(reader, Column::Kept, &[HELD, key.as_bytes().as_slice()].concat())
+}
+
+/// The row that [`held_since`] reads.
+#[must_use]
+pub fn put_held_since(key: &PublicKey, time_us: u64) -> Write {
+    put(Column::Kept, [HELD, key.as_bytes().as_slice()].concat(), &time_us)
 }
 
 /// Hand-overs in one answer.

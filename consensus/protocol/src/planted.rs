@@ -124,6 +124,8 @@ pub enum Bug {
     LeaveOutOfNine,
     /// Seats: the header after a closing one may be stamped in the same round, so that global cuts skip the closing one.
     SkipClosingHeader,
+    /// A store signs for a key that had its seat before the store first ran with it.
+    VoteFromAbsentState,
 }
 
 impl Bug {

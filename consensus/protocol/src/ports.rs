@@ -74,7 +74,7 @@ pub enum Column {
     /// replica → its newest cut vote in a decided cut; of this replica, the newest it has cast.
     Seen = 23,
     /// `pruned` → first epoch not deleted; `gap`, epoch of a fetched state → epoch of the newest cut before it; `fetched` → the
-    /// position of the log in the newest such state.
+    /// position of the log in the newest such state; `held`, a replica's key → when this store first ran with that key.
     Kept = 24,
     /// (epoch big endian, header digest) → (gateway, number): batches forgotten with the cut of that epoch. (The highest
     /// epoch, header digest) → the last such epoch: a batch can be taken back and forgotten again.

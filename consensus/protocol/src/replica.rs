@@ -42,9 +42,11 @@ use crate::links::Links;
 use crate::order::Order;
 use crate::parts::Parts;
 use crate::peer_clocks::PeerClocks;
+use crate::planted::{Bug, planted};
 use crate::ports::{Ledger, Reader};
 use crate::right_to_vote::on_met;
 use crate::timeouts::RoundTrips;
+use smt_types::clock::MAX_DRIFT_US;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
 use smt_types::{Committee, PublicKey, ReplicaIndex, Signer, Succession};
@@ -80,7 +82,7 @@ impl<L: Ledger> Replica<L> {
         let passed = known.hand_overs().filter(|hand_over| hand_over.header.epoch <= ledger.epoch());
         let succession = Succession::restore(first, passed.cloned());
         let committee = succession.newest().clone();
-        let (node, voting) = role(seat, &signer.key(), &committee, &known);
+        let (node, voting) = role(seat, &signer.key(), &committee, &known, reader);
         let clock = PeerClocks::new(now);
         let id = Identity { seat, node, network, committee, succession, params, signer };
         let mut replica = Replica {
@@ -190,7 +192,7 @@ impl<L: Ledger> Replica<L> {
         let stored = archive::succession(reader, succession.at(smt_types::Epoch(0)));
         // The hand-over that this step has made is not in the store yet.
         let known = if stored.newest().since() > committee.since() { &stored } else { &succession };
-        let (node, voting) = role(id.seat, &id.signer.key(), &committee, known);
+        let (node, voting) = role(id.seat, &id.signer.key(), &committee, known, reader);
         match voting {
             Voting::No(reason) if node != id.node => self.step_back(reason, effects),
             // Who has stopped voting does not begin again. All others ask for their records: they may have been here before with another store.
@@ -236,8 +238,18 @@ impl<L: Ledger> Replica<L> {
 }
 
 /// What the holder of `key` is in `committee`, and whether it may ask for its right to vote. `known`: all committees known, later ones too.
-fn role(seat: NodeId, key: &PublicKey, committee: &Committee, known: &Succession) -> (NodeId, Voting) {
+fn role(
+    seat: NodeId,
+    key: &PublicKey,
+    committee: &Committee,
+    known: &Succession,
+    reader: &dyn Reader,
+) -> (NodeId, Voting) {
     if committee.seats(seat.replica, key) && known.newest().seats(seat.replica, key) {
+        if is_newer_than_seat(seat.replica, key, known, reader) && !planted(Bug::VoteFromAbsentState) {
+            let reason = "its key had the seat before it first ran with this store, so the store may lack records that the key has signed";
+            return (seat, Voting::No(reason.to_owned()));
+        }
         return (seat, Voting::Starting(BTreeSet::new()));
     }
     let last = known.committees().rev().find(|served| served.seats(seat.replica, key));
@@ -247,6 +259,14 @@ fn role(seat: NodeId, key: &PublicKey, committee: &Committee, known: &Succession
         None => format!("it follows the shard and waits for seat {}", seat.replica),
     };
     (NodeId::follower(seat.shard), Voting::No(reason))
+}
+
+/// Whether `key` got its seat before this store first ran with it. Asking peers cannot clear such a store, because theirs may be new as well.
+fn is_newer_than_seat(seat: ReplicaIndex, key: &PublicKey, known: &Succession, reader: &dyn Reader) -> bool {
+    let without = known.committees().zip(known.hand_overs()).filter(|(closed, _)| !closed.seats(seat, key));
+    // A key of genesis has had its seat since time 0.
+    let seated_us = without.map(|(_, last)| last.header.dense.time_us.saturating_add(MAX_DRIFT_US)).max().unwrap_or(0);
+    archive::held_since(reader, key).is_some_and(|held_us| held_us > seated_us)
 }
 
 /// Why a message is not for this replica as it stands, whatever it says.

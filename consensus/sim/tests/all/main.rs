@@ -14,6 +14,7 @@ mod byzantine;
 mod closings;
 mod executor;
 mod fees;
+mod first_start;
 mod hierarchy;
 mod liars;
 mod objects;

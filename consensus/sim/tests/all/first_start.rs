@@ -1,0 +1,66 @@
+//! Absent state is not a first start: a store signs for a key only if it ran with that key before the key got its seat.
+
+use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
+use smt_consensus::replica::Voting;
+use smt_consensus::{Stage, archive};
+use smt_sim::keys;
+use smt_sim::lab::{Lab, pay};
+use smt_types::clock::MAX_DRIFT_US;
+
+/// Starts a machine with an empty directory, as the node does without a permitted first start.
+fn start_empty(lab: &mut Lab, node: usize) {
+    lab.stop(node);
+    lab.format(node);
+    let row = archive::put_held_since(&keys::replica_keys(lab.places[node].machine.keys).ed25519, lab.now);
+    lab.places[node].store.write(&[row]);
+    lab.places[node].store.sync();
+    lab.start(node);
+}
+
+/// After a payment, all replicas stop and two return without their stores. Returns whether a rival of that payment becomes final too.
+fn is_spent_twice() -> bool {
+    let (mut lab, payer, payee) = Lab::triad();
+    let [first, rival] = [300, 301].map(|amount| pay(&payer, 0, payee.address, amount));
+    lab.submit(0, &first);
+    lab.live(1_500_000, |_| true);
+    assert!(lab.stages(0, Stage::Final).contains(&first.payment.id()));
+    lab.stop(2);
+    lab.lose(|_| true);
+    start_empty(&mut lab, 0);
+    start_empty(&mut lab, 1);
+    lab.live(1_000_000, |_| true);
+    lab.submit(0, &rival);
+    lab.live(1_000_000, |_| true);
+    lab.stages(0, Stage::Final).contains(&rival.payment.id())
+}
+
+#[test]
+fn two_empty_stores_spend_money_twice_only_with_the_planted_bug() {
+    assert!(!is_spent_twice());
+    if ARE_BUILT_IN {
+        plant(Some(Bug::VoteFromAbsentState));
+        let is_caught = is_spent_twice();
+        plant(None);
+        assert!(is_caught);
+    }
+}
+
+#[test]
+fn a_later_key_votes_only_from_a_store_that_waited_for_its_seat() {
+    let mut lab = Lab::new(0);
+    lab.stop(2);
+    let (new, change) = lab.newcomer(2);
+    start_empty(&mut lab, new);
+    lab.approve(0, std::slice::from_ref(&change));
+    lab.approve(1, &[change]);
+    lab.live(2 * MAX_DRIFT_US, |_| true);
+    assert_eq!(*lab.replica(new).voting(), Voting::Yes);
+
+    start_empty(&mut lab, new);
+    lab.live(5_000_000, |_| true);
+    // The node starts anew when its role changes.
+    lab.places[new].store.sync();
+    lab.restart(new);
+    let voting = lab.replica(new).voting();
+    assert!(matches!(voting, Voting::No(why) if why.contains("had the seat before")), "{voting:?}");
+}
