@@ -66,6 +66,8 @@ def _start(level):
         launcher.smt("genesis", "--seed", 1, "--shards", 3**level, "--base-port", ports[0], "--out", folder)
         found = {"founding_cpu_s": round(sum(os.times()[2:4]) - before, 1)}
         found |= {"genesis_bytes": genesis.stat().st_size, "book_bytes": book.stat().st_size}
+        for index in range(3):
+            launcher.smt("init", "--first-start", "--state", f"{folder}/{index}")
         run = ["run", "--genesis", genesis, "--address-book", book, "--log", "error"]
         seats = (["--keys", f"{folder}/keys/{shard}-{index}.key", "--state", f"{folder}/{index}"] for index in range(3))
         first, *_ = [stack.enter_context(launcher.start(*run, *seat, stdout=subprocess.PIPE)) for seat in seats]

@@ -2,7 +2,7 @@
 //!
 //! | module | commands |
 //! | --- | --- |
-//! | [`genesis`], [`init`] | create a network, and a node's identity |
+//! | [`genesis`], [`init`] | create a network, and prepare a node's state directory |
 //! | [`run`], [`dev`] | run one replica; run a whole network in one process |
 //! | [`join`], [`faucet`] | join a network through any endpoint; make the key of a test network's faucet |
 //! | [`admin`] | what a node operator does beside a node: `status`, `peers`, `seat`, `rules`, `snapshot`, `db`, `config`, `log-level` |

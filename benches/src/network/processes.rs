@@ -136,6 +136,7 @@ impl Processes {
         let flags = format!("{} {} --host {hosts} --base-port {port}", shape_flags(spec), spec.genesis_flags);
         output(&mut self.home.genesis(&flags))?;
         for name in nodes.into_iter().map(home::name) {
+            output(&mut self.home.first_start(&name))?;
             self.spawn(&format!("replica {name}"), &name, &self.home.listed(&name), wrap)?;
         }
         self.replicas.iter().map(|process| Ok(process.ready::<Ready>(READY)?.rpc)).collect()

@@ -58,6 +58,9 @@ impl Network<'_> {
         let flags =
             format!("--shards {shards} --replicas {replicas} --seed 1 --accounts {accounts} --epoch-ms {epoch_ms}");
         eprint!("{}", output(&mut network.home.genesis(&flags))?);
+        for name in network.names.iter().take(count) {
+            output(&mut network.home.first_start(name))?;
+        }
 
         if delay_ms > 0.0 || loss > 0.0 {
             if let Err(why) = output(Command::new(&options.shaper).arg("--probe")) {

@@ -28,6 +28,9 @@ tolerations: []
 replicas:
   # Your name in the address book. The chart runs each of your seats with the Secret that is named like its key file (ada-1 for ada-1.key).
   operator: ""
+  # Replicas that have never run, such as [ada-1, ada-2]. Each gets a Job that permits its first start. Pass this only to 'helm template',
+  # as the guide shows, and never keep it in a release's values.
+  firstStart: []
   # Never put two replicas of a shard on one machine.
   spread: true
   # Other operators reach each replica through a Service of its own. ClusterIP is enough if the whole network is in this cluster.

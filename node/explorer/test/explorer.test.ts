@@ -8,7 +8,7 @@ import { type Page } from "playwright-core";
 import { addressBytes, addressText, Key } from "../../../sdk/typescript/src/index.js";
 import { shows, skipBrowser } from "../../../sdk/typescript/test/browser.js";
 import { caughtUp, command, skip } from "../../../sdk/typescript/test/dev.js";
-import { call, folder, run, underPath } from "./nodes.js";
+import { call, folder, run, runFirst, underPath } from "./nodes.js";
 import { open, openWallet, says } from "./tab.js";
 
 interface Running {
@@ -26,7 +26,7 @@ async function network(): Promise<Map<string, Running>> {
   const running = new Map<string, Running>();
   for (const file of readdirSync(join(net, "keys")).filter((file) => file.endsWith(".key")).sort()) {
     const bootnode = [...running.values()].slice(0, 1).flatMap(({ peer }) => ["--bootnode", peer]);
-    const replica: Running = { ...(await run(net, file, "0", bootnode)), again: async () => {
+    const replica: Running = { ...(await runFirst(net, file, bootnode)), again: async () => {
       const others = [...running.values()].filter((other) => other !== replica && other.node.exitCode === null);
       Object.assign(replica, await run(net, file, new URL(replica.rpc).port, ["--bootnode", others[0]!.peer]));
     } };

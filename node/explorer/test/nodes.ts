@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after } from "node:test";
-import { launchReplica, proxy } from "../../../sdk/typescript/test/dev.js";
+import { command, launchReplica, proxy } from "../../../sdk/typescript/test/dev.js";
 
 export const folder = mkdtempSync(join(tmpdir(), "smt-explorer-"));
 after(() => rmSync(folder, { recursive: true, force: true }));
@@ -11,6 +11,12 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 export function run(net: string, file: string, port = "0", bootnode: string[] = []) {
   const place = ["--genesis", join(net, "genesis.bin"), "--keys", join(net, "keys", file), "--state", join(net, file)];
   return launchReplica([...place, "--rpc", `127.0.0.1:${port}`, "--listen", "/ip4/127.0.0.1/tcp/0", ...bootnode]);
+}
+
+/** The same for a replica that has never run. */
+export async function runFirst(net: string, file: string, bootnode: string[] = []) {
+  await command("init", "--first-start", "--state", join(net, file));
+  return run(net, file, "0", bootnode);
 }
 
 export const underPath = async (url: string) => `${(await proxy(Number(new URL(url).port), "/some/path")).url.replace("ws", "http")}/`;

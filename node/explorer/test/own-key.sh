@@ -21,6 +21,7 @@ END
   "$node" zk setup --replicas 3 --circuits . --out proof.vk
   "$node" genesis build net.toml --out net
   for key in keys/*.key; do
+    "$node" init --first-start --state "state-${key#keys/}"
     "$node" run --genesis net/genesis.bin --address-book net/network.toml --keys "$key" --retain-bytes 20GiB --state "state-${key#keys/}" &
   done
   curl -s --retry 20 --retry-connrefused --output /dev/null "$url"

@@ -8,7 +8,7 @@ import { type Route } from "playwright-core";
 import { Key } from "../../../sdk/typescript/src/index.js";
 import { skipBrowser } from "../../../sdk/typescript/test/browser.js";
 import { command, launch, skip } from "../../../sdk/typescript/test/dev.js";
-import { call, folder, run } from "./nodes.js";
+import { call, folder, runFirst } from "./nodes.js";
 import { open, says, useBuiltFiles } from "./tab.js";
 
 test("the first view needs three requests in a row, and a click goes into a triangle and a shard", { skip: skip || skipBrowser }, async () => {
@@ -59,7 +59,7 @@ test("on a network of value the page asks for no secrets", { skip: skip || skipB
   writeFileSync(description, `${shape}\nfee_accounts = ["${account}"]\n[accounts]\n${account} = 1000\n`);
   await command("genesis", "build", description, "--out", net);
   rmSync(join(net, "network.toml"));
-  const { node, rpc } = await run(net, readdirSync(join(net, "keys"))[0]!);
+  const { node, rpc } = await runFirst(net, readdirSync(join(net, "keys"))[0]!);
   await open(`${rpc}#/wallet`, async (tab) => {
     await says(tab, "This is a network of value");
     assert.equal(await tab.locator("main :is(input, textarea, button)").count(), 0);

@@ -48,6 +48,13 @@ impl<D: AsRef<Path>> Home<D> {
         command
     }
 
+    /// The command that permits the first start of the replica `node`.
+    pub fn first_start(&self, node: impl Display) -> Command {
+        let mut command = self.command("init --first-start --state");
+        command.arg(self.state(node));
+        command
+    }
+
     /// `smt-node run` with the genesis, the state of `node` and the words of `flags`, but without keys.
     pub fn node(&self, node: impl Display, flags: &str) -> Command {
         let mut command = self.command(&format!("run {flags}"));

@@ -3,6 +3,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`start`](mod@start) | opens a store and starts a replica from it |
+//! | [`first_start`] | the operator's permission to vote from a new store |
 //! | [`handle`] | the replica's interface for the rest of the process |
 //! | [`core`], [`job`] | the core's thread and its inputs: it steps, commits one write set, and then sends messages |
 //! | `programs` | the threads that run the programs of shared objects |
@@ -32,6 +33,7 @@ pub mod core;
 pub mod disk_space;
 pub mod events;
 mod fetch;
+pub mod first_start;
 pub mod folded;
 mod follower;
 pub mod gauges;

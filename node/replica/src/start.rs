@@ -138,6 +138,8 @@ pub struct StartReplica {
     pub admitted: Vec<PeerId>,
     /// The directory of its store.
     pub dir: PathBuf,
+    /// Whether its keys have never signed anything, see [`first_start`](crate::first_start).
+    pub is_first_start: bool,
     /// Its network.
     pub network: Arc<Network>,
     /// The genesis.
@@ -248,6 +250,16 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     let checked = check_root(&from, &ledger, &disk);
     readable(&disk)?;
     checked?;
+    if !node.is_follower() {
+        // This is recorded for each key, because a store can be older than its use by a key: it may be imported, or be a follower's.
+        let since_us = if from.is_first_start { 0 } else { from.clock.now().max(1) };
+        let keys = std::iter::once(&from.secrets).chain(&from.next_secrets).map(ReplicaSecrets::key);
+        let new = keys.filter(|key| archive::held_since(&disk, key).is_none());
+        let rows: Vec<_> = new.map(|key| archive::put_held_since(&key, since_us)).collect();
+        readable(&disk)?;
+        disk.push(rows);
+        disk.commit(Durability::Synced).map_err(store_error)?;
+    }
     let config = Config { node, network: from.network.clone(), params: from.params.clone() };
     let replica = Replica::recover(config, Box::new(from.secrets.clone()), ledger, &disk, from.clock.now())
         .ok_or(StartError::NoSuchReplica(node))?;

@@ -11,12 +11,12 @@ use smt_consensus::{Ledger as _, Roster, archive, links};
 use smt_gossip::{Multiaddr, PeerAddr, SwarmConfig, SwarmHandle, keypair_from_seed};
 use smt_ledger::snapshot::{Coverage, Unconsumed};
 use smt_replica::disk_space::DISK_RESERVE_MIB;
-use smt_replica::hand_overs;
 use smt_replica::peers::{self, Authenticator, Names, PeerBook};
 use smt_replica::start::{self, StartReplica};
 use smt_replica::sync::file::{Part, Writer};
 use smt_replica::sync::search::{Search, Step};
 use smt_replica::sync::state::ShardState;
+use smt_replica::{first_start, hand_overs};
 use smt_server::member::params;
 use smt_store::disk::Disk;
 use smt_store::{Durability, Store, StoreContext};
@@ -37,8 +37,8 @@ const CACHE_BYTES: usize = 64 << 20;
 /// A snapshot holds the state of one cut: accounts, objects, credits on their way to other shards, history, and the changes of the shard's
 /// committee since genesis. Export and
 /// import check all of it against a snapshot header that a quorum of the shard's committee has signed. It holds no
-/// keys, votes or locks. A replica that starts from a snapshot votes only when its peers confirm that it cannot
-/// contradict an earlier vote.
+/// keys, votes or locks. So a replica votes from an imported store only if its keys get their seat afterwards, or if
+/// `smt-node init --first-start` came before the import.
 #[derive(Debug, Args)]
 pub struct SnapshotCommand {
     #[command(subcommand)]
@@ -221,6 +221,7 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         bootnodes: Vec::new(),
         admitted: Vec::new(),
         dir: state.to_owned(),
+        is_first_start: first_start::is_permitted(state),
         network,
         params: params(genesis.epoch_ms),
         genesis: Arc::new(genesis),

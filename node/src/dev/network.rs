@@ -13,12 +13,13 @@ use smt_genesis::{NetworkError, network_of};
 use smt_gossip::{Multiaddr, PeerAddr};
 use smt_replica::ReplicaHandle;
 use smt_replica::disk_space::free_bytes;
+use smt_replica::first_start;
 use smt_replica::peers::{About, NetworkView, PeerBook, Records};
 use smt_replica::start::{self, Opened, StartError, StartReplica};
 use smt_server::faucet::Faucet;
 use smt_server::http::server::{self, BindError, Listener};
 use smt_server::member::{Front, Member, MemberError, params};
-use smt_store::StoreContext;
+use smt_store::{Store, StoreContext};
 use smt_types::address::Hrp;
 use smt_types::message::NodeId;
 use smt_types::{Digest, Genesis};
@@ -71,6 +72,9 @@ pub enum DevError {
         #[source]
         source: Box<StartError>,
     },
+    /// The permission for the first start cannot be written or deleted.
+    #[error("cannot write to {}", .0.display())]
+    FirstStart(PathBuf, #[source] std::io::Error),
     /// There is too little disk space.
     #[error("{dir} has only {free_mib} MiB of free disk space, and {reserve_mib} MiB must stay free: free some space, use another disk with --state, or lower --disk-reserve-mib", dir = dir.display())]
     NoRoom {
@@ -170,7 +174,13 @@ impl DevNetwork {
         };
         // Bind the ports first, so that a busy port is reported before a store is created.
         let listeners = dev.bind_all(options.host, options.rpc_port, options.next_port)?;
+        // One permission covers all replicas, and outlasts a crash while their stores are created. A store that is missing later was lost.
+        let unwritable = |source| DevError::FirstStart(dir.clone(), source);
+        if !shape.nodes().into_iter().any(|node| Store::exists(&dev.state.replica(node))) {
+            first_start::permit(&dir).map_err(unwritable)?;
+        }
         let opened = dev.open_all()?;
+        first_start::use_up(&dir).map_err(unwritable)?;
         for ((node, opened), listener) in opened.into_iter().zip(listeners) {
             dev.launch(node, opened, listener).await?;
         }
@@ -214,6 +224,7 @@ impl DevNetwork {
             bootnodes: Vec::new(),
             admitted: Vec::new(),
             dir: self.state.replica(node),
+            is_first_start: first_start::is_permitted(self.state.path()),
             network: self.view.network.clone(),
             genesis: self.view.genesis.clone(),
             genesis_hash: self.view.genesis_hash,
@@ -337,7 +348,8 @@ impl DevNetwork {
                     Some(format!("replica {node} does not vote: {reason}"))
                 })
                 .collect();
-            (committee.size().saturating_sub(retired.len()) < committee.quorum()).then(|| retired.join("; "))
+            let is_hopeless = committee.size().saturating_sub(retired.len()) < committee.quorum();
+            is_hopeless.then(|| format!("{}. Create a new network with --fresh", retired.join("; ")))
         })
     }
 

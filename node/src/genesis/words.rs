@@ -139,7 +139,9 @@ pub(super) fn start(genesis: &Genesis, dir: &Path, keys: &str) -> String {
         Bounds::of(genesis).map(|bounds| format!(" --retain-bytes {}", bounds.retention())).unwrap_or_default();
     let dir = dir.display();
     format!(
-        "\nStart each replica with its own key file and state directory, in any order and at any time:\n  \
+        "\nGive each replica a state directory of its own. Once, before its very first start, run:\n  \
+         smt-node init --first-start --state STATE\n\
+         Then start each replica with its own key file, in any order and at any time:\n  \
          smt-node run --genesis {dir}/{GENESIS_FILE} --address-book {dir}/{NETWORK_FILE} --keys {keys} --state STATE{retain}\n"
     )
 }

@@ -11,6 +11,7 @@ use smt_base::host::{multiaddr, socket_addr};
 use smt_base::process::{self, Interrupts};
 use smt_consensus::prune::Retention;
 use smt_genesis::address_book::Place;
+use smt_replica::first_start;
 use smt_replica::peers::{About, Discovery, Names, NetworkView, PeerBook, Records};
 use smt_replica::start::{self, StartError, StartReplica};
 use smt_server::member::{Front, Member, params};
@@ -27,7 +28,7 @@ use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use smt_replica::seat::Approvals;
 use smt_server::faucet::{Faucet, Limited};
 use smt_server::http::server;
-use smt_store::{StoreContext, StoreError};
+use smt_store::{Store, StoreContext, StoreError};
 use smt_types::Genesis;
 use smt_types::message::NodeId;
 use std::collections::BTreeSet;
@@ -56,6 +57,9 @@ const LOOK: Duration = Duration::from_millis(200);
 /// A replica finds the others through --address-book, or through any running replica given with
 /// --bootnode. Replicas sign their addresses and pass them on. --listen and --announce set this replica's address. If
 /// `smt-node init` has created an identity in the state directory, it replaces that of the key file.
+///
+/// A replica with keys of the genesis refuses to start without its store. Before its very first start, run
+/// `smt-node init --first-start --state DIR`.
 ///
 /// A follower (--follow) needs no key file. It fetches the shard's state from replicas, checks each cut, answers
 /// queries, serves proofs and forwards payments. It does not vote.
@@ -381,6 +385,15 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     // New keys may run on another machine.
     let place = place.filter(|_| !is_successor || settings.listen.is_none());
     let addresses = Addresses::of(settings, place.as_ref(), node)?;
+    let is_first_start = first_start::is_permitted(&state);
+    // Later keys may be waiting for their seat. If they have it already, the core does not vote from a new store.
+    ensure!(
+        is_first_start || node.is_follower() || is_successor || Store::exists(&state),
+        "there is no store in {dir}, and replica {node} must not forget what it has signed. If it has run before, mount its volume or \
+         correct --state. If its store is lost, give the seat new keys with `smt-node seat request`. Only if these keys have never \
+         run, permit their first start with `smt-node init --first-start --state {dir}`",
+        dir = std::path::absolute(&state).unwrap_or_else(|_| state.clone()).display()
+    );
     // Bind the port first, so that a busy port is reported before a store is created.
     let listener = server::bind(addresses.rpc)?;
     let network = Arc::new(network);
@@ -426,6 +439,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         bootnodes: bootnodes.iter().map(|entry| entry.peer).collect(),
         admitted: settings.admit.iter().filter_map(|text| text.parse().ok()).collect(),
         dir: state.clone(),
+        is_first_start,
         network: network.clone(),
         genesis: view.genesis.clone(),
         genesis_hash,
@@ -439,6 +453,8 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     };
     let context = StoreContext::new(CACHE_BYTES, WRITE_BUFFER_BYTES);
     let opened = tokio::task::spawn_blocking(move || start::open(replica, &context)).await?.map_err(with_advice)?;
+    first_start::use_up(&state)
+        .with_context(|| format!("cannot delete {}", state.join(first_start::FILE).display()))?;
     let (node, secrets, candidate) = (opened.node(), opened.secrets().clone(), opened.candidate());
     // Remove half-written files of a crashed run. We hold the store's lock, so nobody is writing.
     if let Err(error) = durable::sweep(&state) {

@@ -100,6 +100,19 @@ fn the_unit_starts_a_replica_with_flags_that_exist() {
     assert!(patience > 5, "a node may take 5 s to stop");
 }
 
+/// A start that permits itself would also do so when its volume is missing.
+#[test]
+fn no_deployment_permits_a_first_start_by_itself() {
+    let templates = ["_helpers.tpl", "_node.tpl", "replicas.yaml"].map(|name| format!("helm/templates/{name}"));
+    let others = ["smt-node@.service", "compose.yml", "compose.tls.yml", "Dockerfile"];
+    for name in templates.iter().map(String::as_str).chain(others) {
+        let text = file(&format!("node/deploy/{name}"));
+        assert!(text.lines().all(|line| line.starts_with('#') || !line.contains("first-start")), "{name}");
+    }
+    let values: Value = serde_saphyr::from_str(&file("node/deploy/helm/values.yaml")).unwrap();
+    assert!(texts(&values["replicas"]["firstStart"]).is_empty());
+}
+
 fn texts(list: &Value) -> Vec<String> {
     list.as_array().unwrap().iter().map(|text| text.as_str().unwrap().to_owned()).collect()
 }

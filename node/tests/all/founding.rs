@@ -33,6 +33,7 @@ fn the_commands_explain_a_network_and_refuse_what_does_not_fit() {
         let said = [hash, "network of value", "bob-1.key", "No operator can stop", "ada, bob and eve could each fork"];
         assert!(said.iter().all(|words| text.contains(words)), "{text}");
     }
+    assert!(built.contains("smt-node init --first-start --state STATE\n"), "{built}");
     assert!(run("genesis show net/genesis.bin").contains(hash));
     refused("genesis show net.toml", &["no genesis file"]);
     assert_eq!(run(&format!("genesis build net.toml --out net --genesis-hash {hash}")), built);

@@ -34,6 +34,7 @@ mod crash_power_loss;
 mod crash_restart;
 mod deploy;
 mod explorer_files;
+mod first_start;
 mod founding;
 mod hostile;
 mod installation;

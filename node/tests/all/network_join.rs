@@ -118,6 +118,7 @@ fn what_says_nothing_of_where_to_go_is_refused() {
     with(&["--listen", HERE, "--announce", "/ip4/10.0.0.1/tcp/0"]).refused(&["announce", "1 to 65535"]);
     with(&["--listen", HERE, "--announce", "/ip4/0.0.0.0/tcp/9400"]).refused(&["announce", "others can dial"]);
     assert!(!home.state(first).exists(), "a refusal makes nothing");
+    home.permit_once(first);
     // Nobody given to go to, or nobody who could come: it runs, and says so.
     let mut alone = with(&["--listen", HERE]);
     alone.ready();

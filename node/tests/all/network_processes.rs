@@ -110,7 +110,9 @@ fn a_replica_that_stops_by_itself_ends_its_process_with_the_reason() {
             return home.listed(node);
         }
         let [genesis, book] = ["net/genesis.bin", "net/network.toml"].map(|name| home.path(name));
-        let mut command = run_with(&genesis, &book, &home.keys(node), &disk.dir().join("state"));
+        let state = disk.dir().join("state");
+        output(smt(&["init", "--first-start", "--state"]).arg(&state)).unwrap();
+        let mut command = run_with(&genesis, &book, &home.keys(node), &state);
         disk.attach(&mut command);
         command
     });

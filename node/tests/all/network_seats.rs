@@ -49,6 +49,7 @@ impl Site {
         for node in home.nodes() {
             let key = KeyFile::name(node);
             fs::rename(home.path("net/keys").join(&key), home.path(&key)).unwrap();
+            output(smt(&["init", "--first-start", "--state", &name(node)]).current_dir(&home.dir)).unwrap();
             let mut command = smt(&["run", "--genesis", "genesis.bin", "--keys", &key, "--state", &name(node)]);
             command.args(bootnode.iter().flat_map(|peer| ["--bootnode", String::as_str(peer)]));
             let running = launch(command, &home);
@@ -386,6 +387,36 @@ fn rival_requests_old_approvals_and_removed_replicas_do_no_harm() {
     site.kill("root-0");
     site.pay(late, &alice, 2, &bob);
     assert_eq!(site.endpoint(early).info().unwrap().readiness, Readiness::Ready);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn keys_that_got_their_seat_later_vote_only_from_the_store_that_waited_for_it() {
+    let _turn = turn();
+    let mut site = Site::development("1", "200");
+    let [alice, bob] = site.net.pair(ShardAddress::ROOT);
+    site.run("follower", "smt-node run --genesis genesis.bin --follow root --state $state --bootnode $bootnode");
+    site.kill("root-2");
+    site.request("root-2", "new");
+    site.run_own("new");
+    site.approve(&["root-0", "root-1"], "new");
+    site.until_status("new", "done: seat root/2 votes");
+    site.kill("new");
+    std::thread::sleep(std::time::Duration::from_micros(smt_types::clock::MAX_DRIFT_US + 2_000_000));
+
+    // The follower's store is older than the seat, but it has not run with these keys.
+    for machine in ["unmounted", "follower"] {
+        site.run(machine, "smt-node run --genesis genesis.bin --keys new.key --state $state --bootnode $bootnode");
+        let endpoint = Endpoint::new(node(ShardAddress::ROOT, 2), site.machines[machine].rpc.clone());
+        endpoint.wait_until("does not vote", |info| {
+            info.readiness_reasons.iter().any(|reason| reason.contains("had the seat before"))
+        });
+        site.kill(machine);
+    }
+    site.run_own("new");
+    site.kill("root-1");
+    site.pay("root-0", &alice, 0, &bob);
+    site.check_nobody_is_blamed();
 }
 
 #[test]

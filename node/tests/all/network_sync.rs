@@ -201,6 +201,8 @@ fn a_replica_that_lost_its_store_follows_and_does_not_vote_again() {
     net.at(nodes[0]).wait_epoch(FAR);
     drop(network.running.remove(&nodes[1]));
     std::fs::remove_dir_all(home.state(nodes[1])).unwrap();
+    // Its operator wrongly declares a first start, so only the peers' records can stop it.
+    smt_harness::output(&mut home.first_start(nodes[1])).unwrap();
     let bootnode = network.running[&nodes[0]].peer.clone();
     for _ in 0..2 {
         let lost = Running::start(telling(home.run(nodes[1], &[&bootnode])));
@@ -440,13 +442,18 @@ fn a_snapshot_is_exported_checked_and_started_from() {
         }
     }
 
-    // A replica that has signed before starts from the snapshot, and its peers tell it that it must not vote.
-    for file in [&text, &second] {
+    // A replica that has signed before starts from the snapshot, and does not vote. If its operator wrongly declares a first start, its peers
+    // stop it.
+    let cases = [(&text, false, "had the seat before"), (&second, true, "signed by this replica that its store lacks")];
+    for (file, is_declared, reason) in cases {
         std::fs::remove_dir_all(home.state(nodes[2])).unwrap();
+        if is_declared {
+            done(home.first_start(nodes[2]));
+        }
         done(snapshot(&["import", file], &own));
         let lost = Running::start(home.run(nodes[2], &[&network.running[&nodes[0]].peer]));
         let endpoint = Endpoint::new(nodes[2], lost.rpc.clone());
-        wait_silent(&endpoint, "signed by this replica that its store lacks");
+        wait_silent(&endpoint, reason);
         endpoint.expect_account(&bob, BALANCE + 5, 0);
     }
 }

@@ -126,6 +126,10 @@ fn upgrade_under_load(times: Times) {
     fs::write(root.join("previous"), previous).unwrap();
     // Not written by this process: a child of another test might inherit the open file and keep it from running.
     output(Command::new("install").arg(root.join("previous")).arg(format!("{bin}/smt-node"))).unwrap();
+    for node in home.nodes() {
+        let state = below(root, &format!("/var/lib/smt/{}", name(node)));
+        output(home.command("init --first-start --state").arg(state)).unwrap();
+    }
     let mut network = Network::of(&home, |node| unit(root, node));
     let people = (0..24).map(|index| load_account(1, ShardAddress::ROOT, index)).collect();
     let net = Net::attach(network.endpoints(), people, BALANCE);

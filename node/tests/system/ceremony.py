@@ -134,6 +134,7 @@ def network_of_value(folder, owner):
     with contextlib.ExitStack() as replicas:
         for keys in (folder / "keys").glob("*.key"):
             rpc = next(addresses)
+            run(folder, f"init --first-start --state {keys.stem}")
             line = f"run --genesis net/genesis.bin --address-book net/network.toml --keys keys/{keys.name} --state {keys.stem} --rpc {rpc} --log warn"
             replicas.enter_context(launcher.start(*line.split(), cwd=folder, stdout=subprocess.DEVNULL))
         launcher.wait_until_ready(f"http://{rpc}")

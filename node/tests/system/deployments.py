@@ -232,6 +232,8 @@ class Image(Containers):
     def start(self):
         self.found(1, [f"ada-{number}:9400" for number in (1, 2, 3)])
         run("podman", "network", "create", "trial")
+        for name in self.replicas:
+            run("podman", "run", "--rm", "--network", "trial", "--volume", f"{name}:/state", IMAGE, "init", "--first-start", "--state", "/state")
         self.create()
 
     def create(self):
@@ -270,6 +272,8 @@ class Compose(Containers):
         self.ports = dict(zip(("PORT", "HTTP_PORT", "HTTPS_PORT"), reserve_ports(3)))
         images = {"IMAGE": IMAGE, "PROXY_IMAGE": "localhost/caddy"}
         self.variables = environment(**self.ports, **images, DOMAIN="localhost", DOCKER_HOST=f"unix://{engine}")
+        for number in range(1, 10):
+            self.compose("run", "--rm", "--no-deps", "-T", f"replica-{number}", "smt-node init --first-start --state /state/node")
         self.compose("up", "--detach")
         self.read_book(until("the network is founded", lambda: self.read("faucet-1", "/net/founded", "/net/network.toml")))
         authority = until("Caddy has a certificate", lambda: self.read("proxy-1", "/data/caddy/pki/authorities/local/root.crt"))
@@ -337,6 +341,8 @@ class Systemd(Deployment):
             install -D -m 644 -t /etc/smt /given/net/genesis.bin /given/net/network.toml
             install -D -m 600 -o smt -t /etc/smt/keys /given/keys/ada-*.key
             for n in 1 2 3; do printf 'SMT_RETAIN_BYTES=35000000000\\nSMT_RPC_ADDR=0.0.0.0:950%s\\n' $n >/etc/smt/ada-$n.env; done
+            install -d -m 700 -o smt -g smt /var/lib/smt/ada-1 /var/lib/smt/ada-2 /var/lib/smt/ada-3
+            for n in 1 2 3; do smt-node init --first-start --state /var/lib/smt/ada-$n; done
             systemctl enable --now smt-node@ada-1 smt-node@ada-2 smt-node@ada-3
         """)
 
@@ -434,12 +440,29 @@ class Helm(Containers):
             *values, input=run("base64", self.folder / "net/genesis.bin"))
         self.pods = [f"{name}-0" for name in self.objects("statefulsets,deployments")]
         run("podman", "network", "create", "trial")
+        self.permit_first_starts()
         replicas = [f"smt-{name}-0" for name in self.replicas]
         self.play(*replicas)
         # Followers exit until there is a replica to join through, and Podman would restart them without a pause.
         self.wait_ready(self.replicas)
         self.play(*(pod for pod in self.pods if pod not in replicas))
         say(f"the API server has admitted {len(self.pods)} pods under the policy 'restricted'")
+
+    def permit_first_starts(self):
+        """Creates the chart's Jobs as the guide says, and runs their pods."""
+        check(not self.objects("jobs"), "the release has a Job that nobody has asked for")
+        values, names = run("helm", "get", "values", "smt", "-o", "yaml"), ",".join(self.replicas)
+        jobs = run("helm", "template", "smt", DEPLOY / "helm", "-f", "-", "--set", f"replicas.firstStart={{{names}}}",
+                   "--show-only", "templates/first-start.yaml", input=values)
+        self.kubectl("create", "-f", "-", input=jobs)
+        for name, job in self.objects("jobs").items():
+            spec = job["spec"]["template"]["spec"]
+            for volume in spec["volumes"]:
+                self.provide(volume, {})
+            pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
+            run("podman", "kube", "play", "--network", "trial", "-", input=json.dumps(pod))
+            check(run("podman", "wait", f"{name}-init") == "0", f"the Job {name} has failed")
+            run("podman", "pod", "rm", "--force", name)
 
     def named_pods(self):
         """The API server's pods. That of a Deployment has a random name, so it is listed as that of a StatefulSet would be."""

@@ -33,6 +33,7 @@ async function network() {
     const log = openSync(`${FOLDER}/${which}.log`, "a");
     return (await launchReplica([...files, "--state", `${FOLDER}/state-${which}`], log)).node;
   };
+  for (const which of [0, 1, 2]) await command("init", "--first-start", "--state", `${FOLDER}/state-${which}`);
   const nodes = await Promise.all([0, 1, 2].map(run));
   return {
     endpoints: nodes.map((_, which) => `ws://127.0.0.1:${port + 2 * which + 1}`),

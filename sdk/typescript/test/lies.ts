@@ -26,6 +26,7 @@ export async function loot(url: string, folder: string) {
   const shape = 'name = "net"\nkind = "value"\nshards = 1\nreplicas = 3\noperators = ["ada.operator"]';
   writeFileSync(`${folder}/net.toml`, `${shape}\nfee_accounts = ["${account}"]\n[accounts]\n${account} = 1000\n`);
   await command("genesis", "build", `${folder}/net.toml`, "--out", folder);
+  await command("init", "--first-start", "--state", `${folder}/state`);
   const files = ["--genesis", `${folder}/genesis.bin`, "--keys", `${folder}/keys/ada-1.key`, "--state", `${folder}/state`];
   const replica = await launchReplica([...files, "--listen", "/ip4/127.0.0.1/tcp/0", "--rpc", "127.0.0.1:0"], "ignore");
   const value = await identity(replica.rpc);

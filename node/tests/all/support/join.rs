@@ -7,10 +7,11 @@ use smt_harness::{Ready, output, probe};
 use smt_types::ShardAddress;
 use smt_types::address::Hrp;
 use smt_types::message::NodeId;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::ops::Deref;
 use std::process::Command;
+use std::sync::Mutex;
 use tempfile::TempDir;
 
 pub const SEED: u64 = 11;
@@ -23,6 +24,8 @@ pub struct Home {
     shards: u16,
     /// Of each shard.
     replicas: u8,
+    /// The replicas whose first start has been permitted.
+    permitted: Mutex<BTreeSet<NodeId>>,
 }
 
 impl Deref for Home {
@@ -37,7 +40,7 @@ impl Home {
     /// Without files yet.
     pub fn empty(shards: &str, replicas: u8) -> Home {
         let files = smt_harness::Home { program: PROGRAM.into(), dir: tempfile::tempdir().unwrap() };
-        Home { files, shards: shards.parse().unwrap(), replicas }
+        Home { files, shards: shards.parse().unwrap(), replicas, permitted: Mutex::default() }
     }
 
     pub fn new(shards: &str, seed: u64) -> Home {
@@ -59,7 +62,7 @@ impl Home {
 
     /// `smt-node genesis` for this shape, with reserved ports in the address book.
     pub fn genesis(&self, flags: &str) -> Command {
-        let Home { files, shards, replicas } = self;
+        let Home { files, shards, replicas, .. } = self;
         let port = reserve_ports(2 * shards * u16::from(*replicas));
         files.genesis(&format!("--shards {shards} --replicas {replicas} --base-port {port} {flags}"))
     }
@@ -100,8 +103,23 @@ impl Home {
         smt_genesis::Shape::new(self.shards, self.replicas, 0, 1_000).nodes()
     }
 
-    /// A replica without the address book, on other ports each time.
+    /// Permits a replica's first start. Like a careful operator, it never does so a second time, even if the store is gone.
+    pub fn permit_once(&self, node: NodeId) {
+        let is_first = self.permitted.lock().unwrap().insert(node);
+        if is_first {
+            output(&mut self.first_start(node)).unwrap();
+        }
+    }
+
+    /// A replica with the address book. Its first start is permitted.
+    pub fn listed(&self, node: NodeId) -> Command {
+        self.permit_once(node);
+        self.files.listed(node)
+    }
+
+    /// A replica without the address book, on other ports each time. Its first start is permitted.
     pub fn run(&self, node: NodeId, bootnodes: &[&str]) -> Command {
+        self.permit_once(node);
         let port = reserve_ports(2);
         let mut command =
             self.replica(node, &format!("--rpc 127.0.0.1:{port} --listen /ip4/127.0.0.1/tcp/{}", port + 1));

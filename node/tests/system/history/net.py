@@ -53,6 +53,8 @@ class Net:
         self.command("genesis", "--out", folder / "genesis", "--shards", 1, "--replicas", 3, "--seed", 1, "--epoch-ms", epoch_ms)
         self._keys = sorted((folder / "genesis/keys").iterdir())
         self._peers = [self.command("init", "--state", folder / f"state{replica}").split()[1] for replica in REPLICAS]
+        for replica in REPLICAS:
+            self.command("init", "--first-start", "--state", folder / f"state{replica}")
 
     def command(self, *words):
         """Runs smt-node and returns what it prints."""

@@ -97,6 +97,8 @@ class Testnet:
         settings["MIMALLOC_ALLOW_THP"] = "0"
         for operator in self.operators:
             operator.env |= settings | {"SMT_RETAIN_EPOCHS": str(plan.retained_epochs(self.options.seconds))}
+        for node in self.replicas:
+            node.admin(from_the_book(r"smt-node (init --first-start) --state"))
         for node in self.nodes:
             node.start()
         wait_until_ready(self.nodes)

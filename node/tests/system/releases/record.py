@@ -51,6 +51,7 @@ class Recording:
             port = 19500 + 2 * index
             home.run(f"genesis operator {name} --address {home.host}:{port}")
             home.configure(f"aurora-{name}", "aurora", port, keys=f"keys/{name}-1.key")
+            home.run(f"init --first-start --state state/aurora-{name}")
         faucet = re.search(r"smttest1\w+", home.run("faucet new --out faucet.key"))[0]
         home.configure("aurora-faucet", "aurora", 19510, faucet_key="faucet.key")
         # Making a key takes minutes, so this one is from the genesis of another test.
@@ -77,6 +78,7 @@ class Recording:
         self.facts["genesis"] = re.search("[0-9a-f]{64}", made)[0]
         for index, keys in enumerate(sorted(home.folder.glob("net/keys/?-?.key"))):
             home.configure(keys.stem, "net", 19400 + 2 * index, keys=f"net/keys/{keys.name}")
+            home.run(f"init --first-start --state state/{keys.stem}")
         home.run("init --state state/follower")
         home.start("?-?")
         home.run(f"network add net {home.url('0-0')} --genesis-hash {self.facts['genesis']} --default")
