@@ -104,7 +104,7 @@ pub(super) fn tiling(circuit: &str, shards: Option<u32>) -> Result<Tiling> {
     };
     let largest_first = (0..=ShardAddress::MAX_LEVEL).rev();
     let levels = largest_first.filter(|level| shards.is_none_or(|shards| shards == ShardAddress::count(*level)));
-    let mut tilings = levels.flat_map(|level| [3, 9].map(|replicas| Tiling::new(level, replicas))).flatten();
+    let mut tilings = levels.flat_map(|level| [3, 4, 9].map(|replicas| Tiling::new(level, replicas))).flatten();
     tilings.find(is_top).with_context(|| {
         let known: Vec<_> = smt_verify::CIRCUITS.iter().map(|circuit| circuit.name).collect();
         match shards.filter(|_| known.contains(&circuit)) {

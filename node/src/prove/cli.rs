@@ -31,8 +31,8 @@ const REPORT: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(10)];
 
 /// Prove the state of a network, cut after cut.
 ///
-/// A triangle of up to 27 shards is proven when something in it has changed, and otherwise every ten minutes. In a larger
-/// network these proofs are joined by threes, up to one proof of all shards.
+/// A triangle of up to 27 shards (9 with committees of four or nine) is proven when something in it has changed, and
+/// otherwise every ten minutes. In a larger network these proofs are joined by threes, up to one proof of all shards.
 ///
 /// One prover can do all that. With --triangle several share the work, and take over from each other. A prover keeps no
 /// state and can be killed at any time. `smt-node dev` starts one itself, and so does `smt-node run` with --circuits.

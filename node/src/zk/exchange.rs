@@ -18,7 +18,8 @@ struct Circuit {
     /// Directory of proving keys. Compiled circuits in it are used instead of the installed ones
     #[arg(long, value_name = "DIR", env = "SMT_CIRCUITS")]
     circuits: Option<PathBuf>,
-    /// Name of the circuit: step-3-3-2 for triads, step-2-9-7 for committees of nine, join, or transfer-16 for a shielded pool
+    /// Name of the circuit: step-3-3-2 for triads, step-2-4-3 for committees of four, step-2-9-7 for those of nine, join, or
+    /// transfer-16 for a shielded pool
     #[arg(long, value_name = "NAME")]
     name: String,
 }

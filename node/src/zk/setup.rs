@@ -20,8 +20,8 @@ pub(super) struct Setup {
     /// Replicas per shard
     #[arg(long, value_name = "N", default_value_t = 3)]
     replicas: u8,
-    /// Make the key of the circuit Join instead of Step. A network needs both if it has more than 27 shards, or more than 9 with nine
-    /// replicas each
+    /// Make the key of the circuit Join instead of Step. A network needs both if it has more than 27 shards, or more than 9 with four or
+    /// nine replicas each
     #[arg(long, conflicts_with = "replicas")]
     join: bool,
     /// Directory for the proving key. Compiled circuits in it are used instead of the installed ones
@@ -69,7 +69,7 @@ impl Setup {
     fn circuit(&self) -> Result<&'static str, Failure> {
         let circuit = if self.join { Some(&JOIN) } else { step_circuit(self.replicas.into()) };
         circuit.map(|circuit| circuit.name).ok_or_else(|| {
-            let text = format!("there is no circuit for shards of {} replicas, only for 3 or 9", self.replicas);
+            let text = format!("there is no circuit for shards of {} replicas, only for 3, 4 or 9", self.replicas);
             Failure::text(Exit::Usage, "circuits", text)
         })
     }

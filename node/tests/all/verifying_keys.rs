@@ -132,7 +132,7 @@ fn a_network_of_value_refuses_keys_that_everybody_can_forge_under() {
 fn a_network_has_a_key_for_join_exactly_if_it_needs_one() {
     let [step, join] = [1, 2].map(|seed| Trapdoor::new(seed).bytes());
     let own = |level, replicas, step: &[u8], join: &[u8]| NetworkKey::own(level, replicas, &keys_of(step, join));
-    for (replicas, span, shards, name) in [(3, 3, 27, "step-3-3-2"), (9, 2, 9, "step-2-9-7")] {
+    for (replicas, span, shards, name) in [(3, 3, 27, "step-3-3-2"), (4, 2, 9, "step-2-4-3"), (9, 2, 9, "step-2-9-7")] {
         assert_eq!(own(span, replicas, &step, &join), Err(NetworkKeyError::NeedlessJoin(shards)));
         assert_eq!(own(span + 1, replicas, &step, &[]), Err(NetworkKeyError::NoJoin(shards)));
         for (level, names) in [(0, &[name][..]), (span, &[name]), (span + 1, &[name, "join"]), (8, &[name, "join"])] {
@@ -219,8 +219,9 @@ fn setup_names_what_it_lacks_before_it_works() {
     let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
     fs::write(path("taken"), "").unwrap();
     for (circuit, out, words) in [
-        ("--replicas=27", "new", "only for 3 or 9"),
+        ("--replicas=27", "new", "only for 3, 4 or 9"),
         ("--replicas=3", "taken", "is not overwritten"),
+        ("--replicas=4", "new", "circuit step-2-4-3 is not in"),
         ("--replicas=9", "new", "circuit step-2-9-7 is not in"),
         ("--join", "new", "circuit join is not in"),
     ] {

@@ -32,7 +32,7 @@ FILES = ["*-linux.tar.gz", "*.deb", "*-image.tar.gz", "*-book.tar.gz", "*-depend
 INSTALLED = ["lib/systemd/system/smt-node@.service", "share/man/man1/smt-node.1.gz", "share/man/man1/smt-node-wallet-send.1.gz",
              "share/zsh/site-functions/_smt-node", "share/fish/vendor_completions.d/smt-node.fish", "share/doc/smt-node/book/index.html",
              "share/doc/smt-node/dependencies.txt", "share/doc/smt-node/deploy/compose.yml"]
-CIRCUITS = ["step-3-3-2", "step-2-9-7", "join", "transfer-16"]
+CIRCUITS = ["step-3-3-2", "step-2-4-3", "step-2-9-7", "join", "transfer-16"]
 EMULATOR = "qemu-x86_64 -cpu qemu64"
 
 

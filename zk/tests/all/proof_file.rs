@@ -302,7 +302,7 @@ fn a_link_is_refused_if_money_from_another_shard_is_missing() {
 
 #[test]
 fn a_link_is_refused_unless_hand_overs_lead_to_the_later_committee() {
-    for replicas in [3, 9] {
+    for replicas in [3, 4, 9] {
         let (mut network, mut succession) = with_succession(replicas);
         network.cut(0, &[(1, 10)], &[]);
         let first = follow(&network, &account_path(&network)).unwrap();

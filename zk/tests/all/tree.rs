@@ -57,7 +57,7 @@ fn convinces(network: &Network, proof: &TriangleProof) -> bool {
 
 #[test]
 fn networks_of_every_shape_get_a_global_proof() {
-    for (level, replicas) in [(0, 3), (1, 3), (2, 3), (3, 3), (4, 3), (0, 9), (1, 9), (2, 9), (3, 9)] {
+    for (level, replicas) in [(0, 3), (1, 3), (2, 3), (3, 3), (4, 3), (1, 4), (3, 4), (0, 9), (1, 9), (2, 9), (3, 9)] {
         let mut network = Network::new(level, replicas, 50);
         let last = network.shards.len() - 1;
         if last == 0 {

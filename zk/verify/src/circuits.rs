@@ -23,19 +23,21 @@ const fn circuit_of(name: &'static str, file: &'static [u8; KEY_BYTES + 32]) -> 
 }
 
 static STEP_OF_THREE: Circuit = circuit_of("step-3-3-2", include_bytes!("../keys/step-3-3-2.vk"));
+static STEP_OF_FOUR: Circuit = circuit_of("step-2-4-3", include_bytes!("../keys/step-2-4-3.vk"));
 static STEP_OF_NINE: Circuit = circuit_of("step-2-9-7", include_bytes!("../keys/step-2-9-7.vk"));
 
 /// `Join`, which combines three proofs at any height, for committees of any size.
 pub static JOIN: Circuit = circuit_of("join", include_bytes!("../keys/join.vk"));
 
 /// All circuits.
-pub static CIRCUITS: &[Circuit] = &[STEP_OF_THREE, STEP_OF_NINE, JOIN];
+pub static CIRCUITS: &[Circuit] = &[STEP_OF_THREE, STEP_OF_FOUR, STEP_OF_NINE, JOIN];
 
 /// The `Step` for committees of `replicas`, if there is one.
 #[must_use]
 pub fn step_circuit(replicas: usize) -> Option<&'static Circuit> {
     match replicas {
         3 => Some(&STEP_OF_THREE),
+        4 => Some(&STEP_OF_FOUR),
         9 => Some(&STEP_OF_NINE),
         _ => None,
     }
@@ -45,7 +47,7 @@ pub fn step_circuit(replicas: usize) -> Option<&'static Circuit> {
 #[must_use]
 pub fn top_circuit(keys: &[u8; 32]) -> Option<&'static Circuit> {
     let (keys, mut poseidon) = (element(keys).ok()?, Poseidon::default());
-    for step in [&STEP_OF_THREE, &STEP_OF_NINE] {
+    for step in [&STEP_OF_THREE, &STEP_OF_FOUR, &STEP_OF_NINE] {
         for (top, join_hash) in [(step, [0; 32]), (&JOIN, JOIN.vk_hash)] {
             if poseidon.hash(&[element(&step.vk_hash).ok()?, element(&join_hash).ok()?]) == keys {
                 return Some(top);

@@ -98,7 +98,7 @@ fn flows_of_the_highest_network_reach_its_top() {
     outside.levels[0][1].sent = 5;
     assert!(claim.has_flows(&outside));
     assert_eq!((tiling.indices(triangle), claim.flows[5][1].sent), (19_656..19_683, 5));
-    assert_eq!([Tiling::new(10, 3), Tiling::new(9, 9), Tiling::new(1, 4)], [None; 3]);
+    assert_eq!([Tiling::new(10, 3), Tiling::new(9, 4), Tiling::new(9, 9), Tiling::new(1, 5)], [None; 4]);
 }
 
 #[test]

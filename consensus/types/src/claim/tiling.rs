@@ -24,9 +24,10 @@ impl Tiling {
     /// For 3^`level` shards with `replicas` each. `None` if there are no circuits for such a network.
     #[must_use]
     pub fn new(level: u8, replicas: usize) -> Option<Tiling> {
+        // The largest span whose `Step` has fewer than 2^20 constraints.
         let span = match replicas {
             3 => 3,
-            9 => 2,
+            4 | 9 => 2,
             _ => return None,
         };
         let tiling = Tiling { level, span, replicas };

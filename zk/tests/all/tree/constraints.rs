@@ -12,6 +12,7 @@ use smt_zk::{Inputs, Join, R1cs, Solver, Statement, StatementError, Step, artefa
 use std::sync::LazyLock;
 
 pub(super) static STEP: LazyLock<Option<Circuit>> = LazyLock::new(|| Circuit::open("step-3-3-2"));
+static STEP_OF_FOUR: LazyLock<Option<Circuit>> = LazyLock::new(|| Circuit::open("step-2-4-3"));
 static STEP_OF_NINE: LazyLock<Option<Circuit>> = LazyLock::new(|| Circuit::open("step-2-9-7"));
 pub(super) static JOIN: LazyLock<Option<Circuit>> = LazyLock::new(|| Circuit::open("join"));
 
@@ -53,7 +54,11 @@ impl Circuit {
 
 pub(super) fn judge_step(network: &Network, step: &Step) {
     let keys = &network.keys;
-    let circuit = if keys.tiling().replicas() == 3 { &STEP } else { &STEP_OF_NINE };
+    let circuit = match keys.tiling().replicas() {
+        3 => &STEP,
+        4 => &STEP_OF_FOUR,
+        _ => &STEP_OF_NINE,
+    };
     let Some(circuit) = &**circuit else { return };
     let mut attempt = step.body(keys, &unchecked_claim(network, step)).unwrap();
     attempt.0.push(("hint", hints(network, keys.key(step.triangle).unwrap(), step.previous.as_ref())));

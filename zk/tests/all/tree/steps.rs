@@ -73,7 +73,7 @@ fn genesis_has_a_proof_without_signatures() {
 
 #[test]
 fn a_claim_does_not_depend_on_the_proofs_before_it() {
-    for replicas in [3, 9] {
+    for replicas in [3, 4, 9] {
         let (network, step) = second_step(replicas);
         let proof = prove(&network, &step).unwrap();
         assert!(convinces(&network, &proof));
@@ -83,7 +83,7 @@ fn a_claim_does_not_depend_on_the_proofs_before_it() {
 
 #[test]
 fn a_new_header_needs_a_quorum() {
-    for replicas in [3, 9] {
+    for replicas in [3, 4, 9] {
         let (network, step) = second_step(replicas);
         let refuses = |what: &str, change: &dyn Fn(&mut Update)| {
             let step = changed(&step, |step| change(&mut step.updates[0]));
