@@ -61,7 +61,7 @@ pub struct Options {
     /// Number of shards: 1, 3, 9 or 27.
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub shards: u16,
-    /// Replicas per shard: 3, 9 or 27.
+    /// Replicas per shard: 3, 4, 9 or 27.
     #[arg(long, value_name = "N", default_value_t = 3)]
     pub replicas: u8,
     /// Length of an epoch, milliseconds.

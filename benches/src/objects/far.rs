@@ -32,7 +32,7 @@ pub struct Options {
     /// Payments a second in busy phases, and as many operations. Quiet phases have one of each.
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = value_parser!(u32).range(1..))]
     pub rate: u32,
-    /// Replicas of the one shard: 3 or 9.
+    /// Replicas of the one shard: 3, 4 or 9.
     #[arg(long, value_name = "R", default_value_t = 9)]
     pub replicas: u8,
     /// One way, between all replicas.
@@ -92,7 +92,7 @@ impl Sequencers {
 /// The sequencer has changed, a ratio is above its bound, or what the network or a check says.
 pub fn run(options: &Options) -> Result<()> {
     let Options { seconds, rate, replicas, delay_ms, loss, .. } = *options;
-    ensure!(matches!(replicas, 3 | 9), "--replicas {replicas}: 3 or 9");
+    ensure!(matches!(replicas, 3 | 4 | 9), "--replicas {replicas}: 3, 4 or 9");
     ensure!((0.0..1.0).contains(&loss), "--loss {loss}: a share, such as 0.01");
     let dir = tempfile::tempdir().context("making a directory")?;
     let links = Links { delay_ms: delay_ms.into(), jitter_ms: 0.0, loss, seed: 1 };

@@ -31,7 +31,7 @@ const KEYS_PER_REPORT: usize = 1_024;
 pub struct Plan {
     /// Number of shards: a power of three from 1 to 19683.
     pub shards: u16,
-    /// Replicas per shard: 3, 9 or 27.
+    /// Replicas per shard: 3, 4, 9 or 27.
     pub replicas: u8,
     /// Length of an epoch, milliseconds.
     pub epoch_ms: u32,

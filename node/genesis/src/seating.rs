@@ -4,6 +4,7 @@
 //! | --- | --- | --- | --- |
 //! | n, with quorum q | n − q | n − q + 1 | 2q − n |
 //! | 3 | 1, if it only crashes | 2 | 1 |
+//! | 4 | 1 | 2 | 2 |
 //! | 9 | 2 | 3 | 5 |
 //! | 27 | 8 | 9 | 11 |
 
@@ -92,7 +93,7 @@ mod tests {
 
     #[test]
     fn no_seating_has_a_smaller_largest_share() {
-        for (level, replicas) in [(0, 3), (1, 3), (0, 9), (1, 9), (2, 3)] {
+        for (level, replicas) in [(0, 3), (1, 3), (0, 4), (1, 4), (0, 9), (1, 9), (2, 3)] {
             let shards = 3usize.pow(level.into());
             let total = shards * usize::from(replicas);
             for number in 0..6usize.pow(4) {
@@ -113,10 +114,12 @@ mod tests {
 
     #[test]
     fn powers_are_those_of_the_fault_model() {
-        let seats = [3, 9, 27].map(|size| (Power::Stop.seats(size), Power::Fork.seats(size)));
-        assert_eq!(seats, [(2, 1), (3, 5), (9, 11)]);
+        let seats = [3, 4, 9, 27].map(|size| (Power::Stop.seats(size), Power::Fork.seats(size)));
+        assert_eq!(seats, [(2, 1), (2, 2), (3, 5), (9, 11)]);
         let power = |power, name: &str, shards| (power, name.to_owned(), shards);
         assert_eq!(powers_of(1, 3, &[3, 3, 3]), ["0", "1", "2"].map(|name| power(Power::Fork, name, 3)));
+        assert_eq!(powers_of(1, 4, &[3, 3, 3, 3]), []);
+        assert_eq!(powers_of(0, 4, &[1, 2, 1]), [power(Power::Stop, "1", 1), power(Power::Fork, "1", 1)]);
         assert_eq!(powers_of(1, 9, &[27, 6, 6, 6, 3]), []);
         assert_eq!(powers_of(1, 9, &[27, 6, 6, 6, 2]), [power(Power::Stop, "0", 1)]);
         assert_eq!(powers_of(0, 9, &[2, 5, 2]), [power(Power::Stop, "1", 1), power(Power::Fork, "1", 1)]);

@@ -34,7 +34,7 @@ pub fn faucet_default(limits: &smt_types::Limits) -> u64 {
 pub struct Shape {
     /// Number of shards: a power of three from 1 to 19683.
     pub shards: u16,
-    /// Replicas per shard: 3, 9 or 27.
+    /// Replicas per shard: 3, 4, 9 or 27.
     pub replicas: u8,
     /// The seed of all keys.
     pub seed: u64,
@@ -98,7 +98,7 @@ impl Shape {
     }
 
     /// Allowed committee sizes.
-    pub const REPLICAS: &'static [u8] = &[3, 9, 27];
+    pub const REPLICAS: &'static [u8] = &[3, 4, 9, 27];
     /// Allowed epoch lengths, milliseconds.
     pub const EPOCH_MS: RangeInclusive<u32> = 100..=60_000;
 
@@ -226,7 +226,7 @@ pub fn check_size(shards: u16, replicas: u8, epoch_ms: u32) -> Result<(), Broken
         return Err(Broken::new("shards", shards, "must be a power of three from 1 to 19683"));
     }
     if !Shape::REPLICAS.contains(&replicas) {
-        return Err(Broken::new("replicas", replicas, "must be 3, 9 or 27"));
+        return Err(Broken::new("replicas", replicas, "must be 3, 4, 9 or 27"));
     }
     if !Shape::EPOCH_MS.contains(&epoch_ms) {
         let rule = format!("must be {} to {} milliseconds", Shape::EPOCH_MS.start(), Shape::EPOCH_MS.end());

@@ -42,9 +42,8 @@ pub struct DevCommand {
     /// Number of shards: 1, 3, 9, 27 or 81. The last needs 7 GB of memory and idle cores [default: 3]
     #[arg(long, value_name = "N")]
     shards: Option<u16>,
-    /// Replicas per shard. 3 tolerate one crash (2 must sign), 9 tolerate two Byzantine replicas (7 must sign), 27
-    /// tolerate eight (19 must sign)
-    /// [default: 3]
+    /// Replicas per shard: 3, 4, 9 or 27. Three survive one crash but no dishonest replica. Four survive one replica that
+    /// crashes or lies, nine survive two, and 27 survive eight [default: 3]
     #[arg(long, value_name = "N")]
     replicas: Option<u8>,
     /// Seed that all keys are derived from. The network's number is random [default: 1]

@@ -17,7 +17,7 @@ use std::path::PathBuf;
 pub struct DevSettings {
     /// Number of shards: 1, 3, 9, 27 or 81.
     pub shards: u16,
-    /// Replicas per shard: 3, 9 or 27.
+    /// Replicas per shard: 3, 4, 9 or 27.
     pub replicas: u8,
     /// The seed of all keys.
     pub seed: u64,

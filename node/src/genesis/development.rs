@@ -34,8 +34,8 @@ pub(super) struct Development {
     /// Number of shards: a power of three from 1 to 19683.
     #[arg(long, value_name = "N", default_value_t = 3)]
     shards: u16,
-    /// Replicas per shard. 3 tolerate one crash (2 must sign), 9 tolerate two Byzantine replicas (7 must sign), 27
-    /// tolerate eight (19 must sign).
+    /// Replicas per shard: 3, 4, 9 or 27. Three survive one crash but no dishonest replica. Four survive one replica that
+    /// crashes or lies, nine survive two, and 27 survive eight.
     #[arg(long, value_name = "N", default_value_t = 3)]
     replicas: u8,
     /// Create a development network and derive all keys from this number. INSECURE: anybody can do the same.

@@ -157,7 +157,7 @@ fn wrong_values_are_named_with_their_layer_and_the_rule() {
         ("", &[("SMT_RPC_PORT", "65536")], ["rpc_port is", "u16"]),
         ("accounts = 1000001", &[], ["accounts is 1000001 in file DIR/dev.toml", "1000000 per shard"]),
         ("accounts = 900000\nshards = 9", &[], ["accounts is 900000 in file DIR/dev.toml", "in all"]),
-        ("", &[("SMT_REPLICAS", "4")], ["replicas is 4 in environment SMT_REPLICAS", "3, 9 or 27"]),
+        ("", &[("SMT_REPLICAS", "5")], ["replicas is 5 in environment SMT_REPLICAS", "3, 4, 9 or 27"]),
         (
             "shards = 81",
             &[("SMT_REPLICAS", "9")],

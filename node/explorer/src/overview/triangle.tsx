@@ -19,6 +19,13 @@ const part = (corners: Corners, trit: number) => corners.map((corner) => between
 /** A little smaller, so that neighbours do not touch. */
 const shrunk = (corners: Corners) => corners.map((corner) => between(corner, middleOf(corners), 0.06)) as Corners;
 
+/** Where the replicas of a committee are drawn. The fourth of four lies between the lower two, because the middle has the shard's name. */
+function seatsOf(size: number, corners: Corners): Point[] {
+  const level = size <= 4 ? 1 : size <= 9 ? 2 : 3;
+  const seats = wordsAt(level).map((seat) => middleOf(tritsOf(seat).reduce(part, corners)));
+  return size === 4 ? [...seats, between(seats[1]!, seats[2]!)] : seats.slice(0, size);
+}
+
 const TONES: Record<Health, Tone> = { working: "info", degraded: "warn", stalled: "bad", unknown: "neutral" };
 
 export const HealthBadge = ({ of }: { of: Health }) => <Badge tone={TONES[of]}>{of}</Badge>;
@@ -27,7 +34,7 @@ export const HealthBadge = ({ of }: { of: Health }) => <Badge tone={TONES[of]}>{
 function Cell({ shard: { word, health, report, load = 0 }, corners, info, loadMax }: { shard: Shard; corners: Corners; info: NodeInfo; loadMax: number }) {
   const [x, y] = middleOf(corners);
   const side = corners[2][0] - corners[1][0];
-  const seats = wordsAt(Math.round(Math.log(info.committee_size) / Math.log(3))).map((seat) => middleOf(tritsOf(seat).reduce(part, corners)));
+  const seats = seatsOf(info.committee_size, corners);
   const radius = Math.min(2.4, side / (9 * Math.sqrt(seats.length)));
   const details = report ? `, ${report.connected.length} of ${seats.length} replicas connected, ${rate(load)} payments and operations a second` : "";
   const stateOf = (replica: number) => (!report ? "unknown" : report.connected.includes(replica) ? "up" : "down");
