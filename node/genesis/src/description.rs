@@ -20,6 +20,9 @@ use std::path::{Path, PathBuf};
 /// Longest description, bytes. It has room for fewer accounts than a genesis.
 const BYTES_MAX: usize = 64 << 20;
 
+/// Replicas per shard unless the description names a number: the smallest committee that survives a dishonest member.
+const REPLICAS_DEFAULT: u8 = 4;
+
 /// A description with the files that it names.
 #[derive(Clone, Debug)]
 pub struct Description {
@@ -70,7 +73,7 @@ struct File {
     name: Name,
     kind: String,
     shards: u16,
-    replicas: u8,
+    replicas: Option<u8>,
     epoch_ms: Option<u32>,
     #[serde(default)]
     closed: bool,
@@ -144,8 +147,8 @@ impl File {
             self.kind.parse().ok().filter(|kind| *kind != NetworkKind::Development).ok_or(
                 "kind must be \"test\" or \"value\"; a development network comes from `smt-node genesis --seed`",
             )?;
-        let epoch_ms = self.epoch_ms.unwrap_or(1_000);
-        check_size(self.shards, self.replicas, epoch_ms)
+        let (replicas, epoch_ms) = (self.replicas.unwrap_or(REPLICAS_DEFAULT), self.epoch_ms.unwrap_or(1_000));
+        check_size(self.shards, replicas, epoch_ms)
             .map_err(|broken| format!("{} is {}: {}", broken.key, broken.value, broken.rule))?;
         if self.operators.len() > MAX_SEATS {
             return Err(format!("operators has {} files, but at most {MAX_SEATS} are allowed", self.operators.len()));
@@ -161,12 +164,12 @@ impl File {
         if self.faucet.is_some() && kind != NetworkKind::Test {
             return Err("only a test network can have a faucet".to_owned());
         }
-        let level = Shape::new(self.shards, self.replicas, 0, epoch_ms).level();
+        let level = Shape::new(self.shards, replicas, 0, epoch_ms).level();
         Ok(Description {
             name: self.name.clone(),
             kind,
             level,
-            replicas: self.replicas,
+            replicas,
             epoch_ms,
             operators: Vec::new(),
             verifying_keys: None,

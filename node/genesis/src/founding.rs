@@ -40,13 +40,16 @@ pub enum FoundingError {
     },
     /// The operators offer too few replicas.
     #[error(
-        "the network has {seats} seats, but its operators offer only {offered} replicas: add operators, or ask for more --seats"
+        "the network has {seats} seats, but its operators offer only {offered} replicas. Each shard needs {replicas}: add \
+         operators, or ask for more --seats"
     )]
     TooFew {
         /// Seats of all shards.
         seats: usize,
         /// Replicas of all operators.
         offered: usize,
+        /// Seats of one shard.
+        replicas: u8,
     },
     /// The genesis is invalid.
     #[error(transparent)]
@@ -64,6 +67,7 @@ pub fn found(description: &Description) -> Result<Founded, FoundingError> {
     let dealt = seating::deal(*level, *replicas, &offered).ok_or_else(|| FoundingError::TooFew {
         seats: ShardAddress::all(*level).count().saturating_mul(usize::from(*replicas)),
         offered: offered.iter().sum(),
+        replicas: *replicas,
     })?;
     let (mut places, mut holders) = (BTreeMap::new(), BTreeMap::new());
     let mut committees: BTreeMap<ShardAddress, Vec<_>> = BTreeMap::new();

@@ -15,7 +15,8 @@ use std::path::PathBuf;
 
 #[derive(Debug, Args)]
 pub(super) struct BuildCommand {
-    /// The network's description, a TOML file with name, kind, shards, replicas, operators, and a faucet or accounts
+    /// The network's description, a TOML file with name, kind, shards, operators, and a faucet or accounts. Each shard has four
+    /// replicas, so that it survives a dishonest one, unless the file sets `replicas`
     description: PathBuf,
     /// Directory for genesis.bin, network.toml and, if the network has a key for state proofs, light.key. All are public
     #[arg(long, value_name = "DIR")]

@@ -163,9 +163,11 @@ fn risks(holders: &BTreeMap<NodeId, Holder>, size: usize) -> String {
         }
         lines.push(match power {
             _ if found.is_empty() => format!("No operator can {verb} a shard alone: that takes {seats} of its {size} seats."),
-            Power::Fork if seats == 1 => format!("  A committee of {size} survives a crash but no dishonest replica. Larger ones do."),
-            Power::Fork => format!("  That takes {seats} of a committee's {size} seats."),
-            Power::Stop => {
+            Power::Fork if seats == 1 => format!(
+                "  A committee of {size} survives one crash, but no dishonest replica: a single one can get the same money spent twice.\n  \
+                 Unless you trust every operator, found the network with `replicas = 4` and at least four operators."
+            ),
+            Power::Stop | Power::Fork => {
                 let operators = size.div_ceil(seats.saturating_sub(1).max(1));
                 format!("  That takes {seats} of a committee's {size} seats. To prevent it, each shard needs {operators} operators.")
             }

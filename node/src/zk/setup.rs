@@ -17,9 +17,10 @@ use std::path::PathBuf;
 /// readers of the network's proofs trust you, and `smt-node light verify` tells them so. Networks of value refuse such a key.
 #[derive(Debug, Args)]
 pub(super) struct Setup {
-    /// Replicas per shard
-    #[arg(long, value_name = "N", default_value_t = 3)]
-    replicas: u8,
+    /// Replicas per shard: 3, 4 or 9. It must be the number in the network's description, which is 4 by default
+    // No default here, because a key for another number would be noticed only by provers, after genesis.
+    #[arg(long, value_name = "N", required_unless_present = "join")]
+    replicas: Option<u8>,
     /// Make the key of the circuit Join instead of Step. A network needs both if it has more than 27 shards, or more than 9 with four or
     /// nine replicas each
     #[arg(long, conflicts_with = "replicas")]
@@ -67,9 +68,10 @@ impl Setup {
 
     /// The name of the circuit that the flags ask for.
     fn circuit(&self) -> Result<&'static str, Failure> {
-        let circuit = if self.join { Some(&JOIN) } else { step_circuit(self.replicas.into()) };
-        circuit.map(|circuit| circuit.name).ok_or_else(|| {
-            let text = format!("there is no circuit for shards of {} replicas, only for 3, 4 or 9", self.replicas);
+        // Exactly one of --replicas and --join is given.
+        let Some(replicas) = self.replicas else { return Ok(JOIN.name) };
+        step_circuit(replicas.into()).map(|circuit| circuit.name).ok_or_else(|| {
+            let text = format!("there is no circuit for shards of {replicas} replicas, only for 3, 4 or 9");
             Failure::text(Exit::Usage, "circuits", text)
         })
     }

@@ -32,6 +32,7 @@ fn the_commands_explain_a_network_and_refuse_what_does_not_fit() {
     for text in [&built, &run("genesis show net")] {
         let said = [hash, "network of value", "bob-1.key", "No operator can stop", "ada, bob and eve could each fork"];
         assert!(said.iter().all(|words| text.contains(words)), "{text}");
+        assert!(text.contains("no dishonest replica") && text.contains("`replicas = 4`"), "{text}");
     }
     assert!(built.contains("smt-node init --first-start --state STATE\n"), "{built}");
     assert!(run("genesis show net/genesis.bin").contains(hash));

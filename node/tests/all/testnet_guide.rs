@@ -153,7 +153,10 @@ fn found(founders: &mut [Person], rpc: &str, trapdoor: Trapdoor) -> String {
                 match command {
                     _ if command.contains("genesis operator") => send(founders, index, &format!("{name}.operator")),
                     _ if command.contains("faucet new") => faucet = value(&output, "address"),
-                    _ if command.contains("genesis build") => hashes.push(value(&output, "genesis")),
+                    _ if command.contains("genesis build") => {
+                        assert!(!output.contains("WARNING"), "{output}");
+                        hashes.push(value(&output, "genesis"));
+                    }
                     _ if command.ends_with("& done") => founder.wait_started(3),
                     _ if command.ends_with('&') => founder.wait_started(1),
                     _ => {}
@@ -161,7 +164,7 @@ fn found(founders: &mut [Person], rpc: &str, trapdoor: Trapdoor) -> String {
             }
         }
     }
-    assert!(hashes.len() == 3 && hashes.iter().all(|hash| *hash == hashes[0]), "{hashes:?}");
+    assert!(hashes.len() == founders.len() && hashes.iter().all(|hash| *hash == hashes[0]), "{hashes:?}");
     hashes.remove(0)
 }
 
@@ -182,10 +185,10 @@ fn check_secrets_stay(owner: &Person, everybody: &[&Person]) {
 
 #[test]
 #[ignore = "slow: scripts/test networks"]
-fn three_operators_found_a_testnet_and_a_stranger_uses_it() {
+fn four_operators_found_a_testnet_and_a_stranger_uses_it() {
     let _turn = turn();
     let (rpc, trapdoor) = (format!("127.0.0.1:{}", reserve_ports(1)), of_coordinator());
-    let mut founders = ["ada", "bob", "eve"].map(Person::new);
+    let mut founders = ["ada", "bob", "eve", "joe"].map(Person::new);
     let (hash, url) = (found(&mut founders, &rpc, trapdoor), format!("http://{rpc}"));
     let book = AddressBook::read(&founders[0].path("net/network.toml")).unwrap();
     let replicas: Vec<Endpoint> =
@@ -210,7 +213,7 @@ fn three_operators_found_a_testnet_and_a_stranger_uses_it() {
     for command in commands {
         if command.contains("light fetch") {
             let prover = Prover::at(&Endpoint::new(node(shard, 0), url.clone())).knowing(trapdoor);
-            for (index, replica) in replicas.iter().step_by(3).enumerate() {
+            for (index, replica) in replicas.iter().step_by(4).enumerate() {
                 prover.prove_until(index, replica.snapshot(replica.node.shard, None).unwrap().epoch.0);
             }
             // The proof has to reach the stranger's node.

@@ -229,6 +229,8 @@ fn setup_names_what_it_lacks_before_it_works() {
         let text = String::from_utf8_lossy(&refused.stderr).into_owned();
         assert!(!refused.status.success() && text.contains(words), "{text}");
     }
+    let unnamed = run(&["zk", "setup", "--circuits", &path(""), "--out", &path("new")]);
+    assert!(String::from_utf8_lossy(&unnamed.stderr).contains("--replicas"), "{unnamed:?}");
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
 }
 

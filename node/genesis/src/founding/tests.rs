@@ -158,6 +158,19 @@ fn what_is_used_twice_is_refused_with_both_users() {
 }
 
 #[test]
+fn committees_have_four_seats_unless_the_description_names_a_number() {
+    let folder = Folder::new();
+    let sizes = |description: &str| -> Vec<usize> {
+        folder.build(description).unwrap().genesis.committees.iter().map(|committee| committee.len()).collect()
+    };
+    assert_eq!(sizes(&folder.description), [3; 3]);
+    let unnamed = folder.description.replace("replicas = 3\n", "");
+    folder.refuses(&unnamed, &["12 seats, but its operators offer only 9", "Each shard needs 4"]);
+    folder.write("joe", &operator("joe", &[40, 41, 42].map(seeds)));
+    assert_eq!(sizes(&unnamed.replace("\"eve\"", "\"eve\", \"joe\"")), [4; 3]);
+}
+
+#[test]
 fn faults_of_a_description_name_the_key_and_the_rule() {
     let folder = Folder::new();
     let [first, second, third] = [0, 1, 2].map(|shard| address(NetworkKind::Test, shard));

@@ -1,4 +1,7 @@
-"""Founds the network with the commands and the description that the page "Found a testnet" has today."""
+"""Founds the network with the commands and the description that the page "Found a testnet" has today.
+
+The page has four operators. The rehearsal leaves out the last one and founds triads, because its faults and its load are planned for those.
+"""
 
 import re
 import shlex
@@ -21,7 +24,8 @@ def find(pattern, text):
 
 
 def from_the_book(pattern):
-    return find(pattern, PAGE.read_text())
+    page = PAGE.read_text().replace(', "joe.operator"', "")
+    return find(pattern, re.sub(r"(--replicas|replicas =) 4", r"\1 3", page))
 
 
 def book_command(words):
