@@ -231,8 +231,12 @@ impl smt_proofs::Source for Source {
 
     fn parts(&self, shard: ShardAddress, epoch: Epoch) -> Result<Option<StateParts>, WorkError> {
         let query = StatePartsQuery { shard: shard.into(), epoch: Decimal(epoch.0) };
-        let reply = unless_silent(self.call::<methods::GetStateParts>(&query, &[]))?;
-        Ok(reply.and_then(|reply| StateParts::from_bytes(&reply.parts?.0, MAX_MESSAGE_BYTES).ok()))
+        let parts = match self.call::<methods::GetStateParts>(&query, &[]) {
+            // The endpoint passes on the error of a single replica, which may lie. Without the parts, the shard counts as changed.
+            Err(error) if error.kind().is_some() => None,
+            reply => reply.map_err(failed)?.parts,
+        };
+        Ok(parts.and_then(|parts| StateParts::from_bytes(&parts.0, MAX_MESSAGE_BYTES).ok()))
     }
 
     fn succession(&self, shard: ShardAddress) -> Result<Succession, WorkError> {
