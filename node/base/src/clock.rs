@@ -1,32 +1,105 @@
-//! The process's clock. It never goes backwards.
+//! The process's clock. It follows the system clock, but never goes backwards while a replica runs.
+//!
+//! | the system clock | this clock |
+//! | --- | --- |
+//! | runs, is slewed by NTP, or jumps ahead | shows the same time |
+//! | is set back by up to 10 s | runs at half speed until the two agree |
+//! | is set back further | does the same, until the command has stopped its replicas and called [`set_back`] |
+//!
+//! A replica's timers and stamps assume that time does not go back, so it has to be rebuilt from its store. That interrupts its clients, so
+//! the small steps that NTP, leap seconds and virtual machines make do not cause it.
 
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::sync::LazyLock;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Instant, UNIX_EPOCH};
 
-/// The wall time at the start plus the monotonic time since, in microseconds since 1970. Later changes of the system
-/// clock are ignored: the protocol tolerates a wrong clock, but a jump would cause view changes.
+/// The largest lead over the system clock that is worked off at half speed, microseconds.
+const LEAD_US_MAX: u64 = 10_000_000;
+
+/// When the clock was first read.
+static FIRST_READ: LazyLock<Instant> = LazyLock::new(Instant::now);
+
+/// The clock shows this time plus half of the monotonic time since [`FIRST_READ`], in microseconds since 1970.
+static BASE_US: AtomicU64 = AtomicU64::new(0);
+
+/// A node's access to the process's clock.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
-    wall_us: u64,
     started: Instant,
 }
 
 impl Clock {
-    /// Reads the wall clock once.
+    /// For a node that starts now.
     #[must_use]
     pub fn start() -> Clock {
-        let wall = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        Clock { wall_us: u64::try_from(wall.as_micros()).unwrap_or(u64::MAX / 2), started: Instant::now() }
+        Clock { started: Instant::now() }
     }
 
-    /// Now, in microseconds since 1970.
+    /// The same as [`now_us`].
     #[must_use]
     pub fn now(&self) -> u64 {
-        self.wall_us.saturating_add(u64::try_from(self.started.elapsed().as_micros()).unwrap_or(u64::MAX))
+        now_us()
     }
 
     /// Milliseconds since the start.
     #[must_use]
     pub fn uptime_ms(&self) -> u64 {
         u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+}
+
+/// Now, in microseconds since 1970.
+#[must_use]
+pub fn now_us() -> u64 {
+    // The system clock is read first, so that a pause between the two readings cannot put this clock ahead of it.
+    follow(&BASE_US, system_us(), u64::try_from(FIRST_READ.elapsed().as_micros()).unwrap_or(0))
+}
+
+/// Whether the system clock has been set back so far that the replicas should stop for [`set_back`].
+#[must_use]
+pub fn is_far_ahead() -> bool {
+    now_us().saturating_sub(system_us()) > LEAD_US_MAX
+}
+
+/// Sets the clock to the system's time. No replica of this process may be running.
+pub fn set_back() {
+    let seconds = now_us().saturating_sub(system_us()) / 1_000_000;
+    tracing::warn!(
+        seconds,
+        "the system clock was set back, so the node reopens its store and continues with the new time"
+    );
+    BASE_US.store(0, Ordering::Relaxed);
+}
+
+fn system_us() -> u64 {
+    u64::try_from(UNIX_EPOCH.elapsed().unwrap_or_default().as_micros()).unwrap_or(u64::MAX / 2)
+}
+
+/// The system's time, or the latest time that an earlier reading has reached at half speed.
+fn follow(base_us: &AtomicU64, system_us: u64, monotonic_us: u64) -> u64 {
+    let half_us = monotonic_us / 2;
+    let wanted_us = system_us.saturating_sub(half_us);
+    base_us.fetch_max(wanted_us, Ordering::Relaxed).max(wanted_us).saturating_add(half_us)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn it_jumps_ahead_with_the_system_clock_and_waits_for_it_at_half_speed() {
+        let base_us = AtomicU64::new(0);
+        for (case, monotonic_us, system_us, expected_us) in [
+            ("the start", 0, 1_000, 1_000),
+            ("in step", 100, 1_100, 1_100),
+            ("a jump ahead", 200, 5_200, 5_200),
+            ("set back by 100", 200, 5_100, 5_200),
+            ("half of that is worked off", 300, 5_200, 5_250),
+            ("all of it is", 400, 5_300, 5_300),
+            ("in step again", 500, 5_400, 5_400),
+            ("set back to 1970", 600, 0, 5_450),
+        ] {
+            assert_eq!(follow(&base_us, system_us, monotonic_us), expected_us, "{case}");
+        }
     }
 }

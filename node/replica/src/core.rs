@@ -401,7 +401,7 @@ impl Core {
         if is_worse && let Some(text) = now.difference() {
             let node = self.replica.me();
             let effect = if now.is_wrong() && !node.is_follower() { ", so the replica signs nothing" } else { "" };
-            warn!(%node, "{text}{effect}; correct the clock and restart the node, which ignores changes of the clock while it runs");
+            warn!(%node, "{text}{effect}; correct the system clock, and the node will follow it");
         }
     }
 

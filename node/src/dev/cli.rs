@@ -179,7 +179,7 @@ impl DevCommand {
         if self.child {
             std::thread::spawn(stop_with_parent);
         }
-        let network = tokio::select! {
+        let mut network = tokio::select! {
             network = DevNetwork::start(options, state) => network?,
             () = interrupts.next() => return Ok(ExitCode::from(130)),
         };
@@ -206,8 +206,11 @@ impl DevCommand {
             tokio::select! {
                 () = interrupts.next() => break None,
                 _ = look.tick() => {
-                    if let Some(failure) = network.failure() {
-                        break Some(failure);
+                    if let Some((node, reason)) = network.failure() {
+                        break Some(anyhow::anyhow!("replica {node} has stopped: {reason}"));
+                    }
+                    if let Err(error) = network.follow_clock().await {
+                        break Some(anyhow::Error::new(error).context("cannot restart after the system clock was set back"));
                     }
                     if proofs.can_start() {
                         proofs = Proofs::start(&network, settings, &endpoint);
@@ -217,9 +220,9 @@ impl DevCommand {
             }
         };
         drop(proofs);
-        if let Some((node, reason)) = failure {
+        if let Some(failure) = failure {
             process::end(network.stop(), &mut interrupts).await;
-            anyhow::bail!("replica {node} has stopped: {reason}");
+            return Err(failure);
         }
         if !self.json {
             say("stopping (a second Ctrl-C aborts)");

@@ -5,7 +5,7 @@ use smt_api::config::RpcConfig;
 use smt_api::methods::CUT_AGE_SECONDS;
 use smt_api::schema::DevelopmentAccount;
 use smt_api::wire::Hex32;
-use smt_base::clock::Clock;
+use smt_base::clock::{self, Clock};
 use smt_consensus::prune::Retention;
 use smt_genesis::keys::ReplicaSecrets;
 use smt_genesis::shape::Shape;
@@ -379,6 +379,22 @@ impl DevNetwork {
 
     /// Stops everything. Takes at most a few seconds.
     pub async fn stop(mut self) {
+        self.stop_replicas().await;
+    }
+
+    /// Restarts all replicas from their stores if the system clock was set back, because a running replica's time cannot go back.
+    pub(super) async fn follow_clock(&mut self) -> Result<(), DevError> {
+        if clock::is_far_ahead() {
+            self.stop_replicas().await;
+            clock::set_back();
+            for node in self.shape.nodes() {
+                self.start_replica(node).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn stop_replicas(&mut self) {
         let running: Vec<Member> = self.members.values_mut().filter_map(|member| member.running.take()).collect();
         futures::future::join_all(running.into_iter().map(Member::stop)).await;
     }

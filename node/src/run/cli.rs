@@ -4,7 +4,7 @@ use super::replica_files::{ReplicaFiles, read_genesis};
 use super::settings::{RunSettings, bootnode};
 use super::{admission, faucet};
 use crate::prove::child;
-use smt_base::clock::Clock;
+use smt_base::clock::{self, Clock};
 use smt_base::config::{ConfigError, Layered};
 use smt_base::durable;
 use smt_base::host::{multiaddr, socket_addr};
@@ -49,7 +49,7 @@ const CACHE_BYTES: usize = 128 << 20;
 /// Limit for unflushed writes, bytes.
 const WRITE_BUFFER_BYTES: usize = 128 << 20;
 
-/// Interval between checks that the replica still runs, and in which role.
+/// Interval between checks that the replica still runs, in which role, and whether the system clock was set back.
 const LOOK: Duration = Duration::from_millis(200);
 
 /// Run one replica of a network, or a follower of one shard.
@@ -218,10 +218,13 @@ async fn serve(settings: &RunSettings, started: Instant, observe: Observer<'_>) 
         };
         prover = prover.or_else(|| start_prover(&settings, &genesis, member.rpc()));
         let end = watch(&member, discovery, &mut interrupts, observe).await;
-        if let End::NewRole = end {
+        if let End::NewRole | End::ClockSetBack = end {
             // Clients keep their endpoint, also if the system has chosen its port.
             (settings.rpc_addr, started) = (Some(member.rpc()), Instant::now());
             member.stop().await;
+            if let End::ClockSetBack = end {
+                clock::set_back();
+            }
             continue;
         }
         if let Some(prover) = prover {
@@ -230,7 +233,7 @@ async fn serve(settings: &RunSettings, started: Instant, observe: Observer<'_>) 
         process::end(member.stop(), &mut interrupts).await;
         return match end {
             End::Failed(why) => bail!("{why}"),
-            End::Interrupted | End::NewRole => Ok(ExitCode::SUCCESS),
+            End::Interrupted | End::NewRole | End::ClockSetBack => Ok(ExitCode::SUCCESS),
         };
     }
 }
@@ -253,6 +256,8 @@ enum End {
     Failed(String),
     /// It has got its seat or lost it. Followers and replicas connect in different ways, so it starts anew.
     NewRole,
+    /// The system clock was set back. A running replica's time cannot go back, so it starts anew.
+    ClockSetBack,
 }
 
 /// Waits until the member has to stop, and ends its search for other replicas.
@@ -275,6 +280,9 @@ async fn watch(
                 }
                 if status.has_new_role {
                     break End::NewRole;
+                }
+                if clock::is_far_ahead() {
+                    break End::ClockSetBack;
                 }
                 observe(member);
             }

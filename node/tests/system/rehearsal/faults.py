@@ -69,7 +69,7 @@ class Faults:
             operator.run(f"ip route del blackhole {other.host}")
 
     def set_clock(self, operator, ahead_seconds):
-        """A node reads the clock only when it starts."""
+        """Restarts the operator's nodes, because the library that shifts their clocks has to be preloaded."""
         library = operator.home / "wrongclock.so"
         subprocess.run(["cc", "-shared", "-fPIC", "-o", library, ROOT / "node/tests/all/support/wrongclock.c"], check=True)
         self._restart(operator, LD_PRELOAD=f"./{library.name}", WRONGCLOCK_S=str(ahead_seconds))
