@@ -220,7 +220,7 @@ impl Hierarchy {
     fn on_message(&mut self, now: u64, from: NodeId, message: Message, out: &mut Vec<Effect>) {
         match message {
             Message::Header(certified) => {
-                if self.triad.take(*certified) {
+                if self.triad.take(now, *certified) {
                     self.rounds.values_mut().for_each(|round| round.look = 0);
                 }
             }
@@ -329,13 +329,16 @@ impl Hierarchy {
             return own.map_or(Part::Missing, |own| Part::Known(own.whole.clone()));
         }
         let (stand_in, shown) = if is_shard {
-            let Some(standing) = self.triad.stands(word, end) else { return Part::Missing };
+            let Some(standing) = self.triad.stands(word, end) else {
+                // Later headers have displaced that of this round. A dishonest shard can do that at will, so the cut must not wait for it.
+                let folds = round.into_iter().flat_map(|round| round.folded.values());
+                let before =
+                    folds.flat_map(|fold| fold.parts.iter().chain([&fold.whole])).find(|part| part.triangle == *word);
+                return before.cloned().or_else(|| self.triad.oldest(word, number)).map_or(Part::Missing, Part::Known);
+            };
             let summary = standing.summary(number);
-            if summary.open == 0 {
-                return Part::Known(summary);
-            }
-            let shown = self.round_at(summary.dense.time_us);
-            (Some(summary), shown)
+            let Some(since_us) = standing.silent_since_us() else { return Part::Known(summary) };
+            (Some(summary), self.round_at(since_us))
         } else {
             if let Some(claims) = round.and_then(|round| round.claims.get(word))
                 && let Some(summary) = claims.summary().cloned()

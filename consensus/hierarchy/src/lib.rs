@@ -13,6 +13,9 @@
 //! **Waiting is bounded.** A silent shard is represented in the cut by its newest header, and a silent triangle by its newest settled summary.
 //! [`Summary::open`] counts them. Any set of headers can be folded: money that was received before it was sent is in [`Summary::early`].
 //!
+//! **A shard whose time is ahead is open too.** If a header is stamped more than 5 s ahead, it counts from the moment when it arrives. Shards
+//! cut right after a round has ended, so replicas usually still agree on which round that is.
+//!
 //! **One request** ([`Message::Ask`]) recovers from lost messages, late starts, restarts and partitions.
 //!
 //! Cost for a replica and round: six messages a level.

@@ -29,7 +29,7 @@ pub struct Summary {
     pub epoch: Epoch,
     /// The newest stamp in it.
     pub dense: DenseTime,
-    /// How many of its parts may have newer headers of that round: silent shards, triangles nobody answered for.
+    /// How many of its parts may have newer headers of that round: silent shards, shards whose time is ahead, triangles nobody answered for.
     pub open: u32,
 }
 

@@ -3,6 +3,7 @@
 use crate::summary::Summary;
 use smt_consensus::Network;
 use smt_types::header::{CertifiedHeader, LinkChanges};
+use smt_types::hierarchy::is_ahead;
 use smt_types::{Bounded, Epoch, ShardAddress};
 use std::collections::BTreeMap;
 
@@ -18,11 +19,19 @@ pub(super) struct Triad(BTreeMap<ShardAddress, BTreeMap<Epoch, Known>>);
 struct Known {
     certified: CertifiedHeader,
     summary: Summary,
+    /// When it came, if its stamp was far ahead then.
+    arrived_us: Option<u64>,
 }
 
 impl Known {
-    fn new(certified: CertifiedHeader) -> Known {
-        Known { summary: Summary::of(0, &certified.header), certified }
+    fn new(certified: CertifiedHeader, now: u64) -> Known {
+        let arrived_us = is_ahead(certified.header.dense.time_us, now).then_some(now);
+        Known { summary: Summary::of(0, &certified.header), certified, arrived_us }
+    }
+
+    /// The time from which it belongs to cuts.
+    fn since_us(&self) -> u64 {
+        self.arrived_us.unwrap_or(self.summary.dense.time_us)
     }
 }
 
@@ -35,9 +44,15 @@ pub(super) struct Standing<'a> {
 }
 
 impl<'a> Standing<'a> {
-    /// The shard in round `number`. Open if its next header is not known.
+    /// The shard in round `number`. Open unless the stamps of this header and of the next one show that it belongs there.
     pub(super) fn summary(&self, number: u64) -> Summary {
-        Summary { round: number, open: u32::from(self.next.is_none()), ..self.known.summary.clone() }
+        let is_closed = self.known.arrived_us.is_none() && self.next.is_some_and(|next| next.arrived_us.is_none());
+        Summary { round: number, open: u32::from(!is_closed), ..self.known.summary.clone() }
+    }
+
+    /// The time of the shard's last header, if the next one is not known.
+    pub(super) fn silent_since_us(&self) -> Option<u64> {
+        self.next.is_none().then(|| self.known.since_us())
     }
 
     /// What shows it to others. Nobody has signed the header of genesis, and everybody knows it.
@@ -54,29 +69,35 @@ impl Triad {
         let known = headers.map(|header| {
             let (header, changes) = (header.clone(), LinkChanges::default());
             let certified = CertifiedHeader { header, changes, signatures: Bounded::default() };
-            (certified.header.shard, BTreeMap::from([(certified.header.epoch, Known::new(certified))]))
+            (certified.header.shard, BTreeMap::from([(certified.header.epoch, Known::new(certified, u64::MAX))]))
         });
         Triad(known.collect())
     }
 
     /// Takes a header; false if it is of another triad, known, or older than all that are kept.
-    pub(super) fn take(&mut self, certified: CertifiedHeader) -> bool {
+    pub(super) fn take(&mut self, now: u64, certified: CertifiedHeader) -> bool {
         let Some(headers) = self.0.get_mut(&certified.header.shard) else { return false };
         let epoch = certified.header.epoch;
         if headers.contains_key(&epoch) || headers.first_key_value().is_some_and(|(first, _)| epoch < *first) {
             return false;
         }
-        headers.insert(epoch, Known::new(certified));
+        headers.insert(epoch, Known::new(certified, now));
         if headers.len() > KEPT {
             headers.pop_first();
         }
         true
     }
 
-    /// With what a shard stands in the cut of all headers stamped up to `end_us`.
+    /// With what a shard stands in the cut of all headers up to `end_us`. `None` if all that are kept are later.
     pub(super) fn stands(&self, shard: &ShardAddress, end_us: u64) -> Option<Standing<'_>> {
         let headers = self.0.get(shard)?;
-        let (epoch, known) = headers.iter().rev().find(|(_, known)| known.summary.dense.time_us <= end_us)?;
+        let (epoch, known) = headers.iter().rev().find(|(_, known)| known.since_us() <= end_us)?;
         Some(Standing { known, next: headers.get(&Epoch(epoch.0.saturating_add(1))) })
+    }
+
+    /// The shard in round `number` with the oldest header that is kept.
+    pub(super) fn oldest(&self, shard: &ShardAddress, number: u64) -> Option<Summary> {
+        let (_, known) = self.0.get(shard)?.first_key_value()?;
+        Some(Standing { known, next: None }.summary(number))
     }
 }

@@ -10,12 +10,13 @@ pub mod scale;
 
 use crate::keys::{StandIn, StandInChecker};
 use crate::random::Random;
-use ledger::{EPOCH_US, Ledger, Plan, REPLICAS, key};
+use ledger::{EPOCH_US, Ledger, Plan, REPLICAS, certify, key};
 use smt_consensus::topology::distance;
 use smt_consensus::verify::Gate;
 use smt_hierarchy::{Effect, Hierarchy, Input, Message, Params, SignedSummary, Summary, Verified};
 use smt_types::committee::quorum;
 use smt_types::crypto::Field;
+use smt_types::header::LinkChanges;
 use smt_types::message::NodeId;
 use smt_types::{Canonical, Digest, ReplicaIndex, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,6 +40,10 @@ pub struct Options {
     pub is_split: bool,
     /// The first shard's headers come so much later than those of the others, microseconds.
     pub lag_us: u64,
+    /// The first shard's time jumps so far ahead, and then runs at half speed until the wall clock has caught up. Microseconds.
+    pub ahead_us: u64,
+    /// The first shard signs headers with absurd epochs and stamps beside its true ones.
+    pub signs_nonsense: bool,
 }
 
 impl Options {
@@ -68,7 +73,7 @@ pub struct Round {
     pub cuts: usize,
     /// Of a hundred, those that have the most frequent root.
     pub same: usize,
-    /// Of a hundred, those that have the right root: that of each shard's newest header.
+    /// Of a hundred, those that have the right root: that of each shard's newest header, by the time when it was made.
     pub right: usize,
     /// Milliseconds from the round's end to its last root: half of them, and all.
     pub ms: (u64, u64),
@@ -130,6 +135,7 @@ pub fn run(options: Options, seed: u64) -> BTreeMap<u64, Round> {
         until_us: (ROUNDS + 4) * EPOCH_US,
         payments: 4,
         is_wild: options.is_wild,
+        jump: (TROUBLE * EPOCH_US, options.ahead_us),
         stops: stops.map(|shard| (*shard, TROUBLE * EPOCH_US)).collect(),
     };
     let ledger = Ledger::draw(&plan, &mut random);
@@ -154,6 +160,9 @@ pub fn run(options: Options, seed: u64) -> BTreeMap<u64, Round> {
     }
     for index in 0..world.ledger.headers.len() {
         world.publish_header(index);
+    }
+    if world.options.signs_nonsense {
+        world.publish_nonsense();
     }
     world.play((ROUNDS + 4) * EPOCH_US);
     world.outcome()
@@ -198,6 +207,25 @@ impl World {
             if self.nodes[to].shard == shard || !is_lost {
                 let delay = self.random.between(10_000, 60_000);
                 self.push(at + late + delay, Event::Message { to, from, message: message.clone() });
+            }
+        }
+    }
+
+    /// In each round the first shard sends its triad more headers than a replica keeps. The last of all has the highest epoch there is.
+    fn publish_nonsense(&mut self) {
+        const FLOOD: u64 = 70;
+        let first = self.ledger.network.genesis_headers[0].clone();
+        let from = NodeId { shard: first.shard, replica: ReplicaIndex(0) };
+        for round in TROUBLE..=ROUNDS {
+            let at = round * EPOCH_US + 1_000;
+            for left in (0..FLOOD).rev() {
+                let mut header = first.clone();
+                header.epoch.0 = u64::MAX - (ROUNDS - round) * FLOOD - left;
+                header.dense.time_us = [at + 4 * EPOCH_US, u64::MAX, at + EPOCH_US][(round % 3) as usize];
+                let message = self.check(Message::Header(Box::new(certify(header, LinkChanges::default()))));
+                for to in self.inside(first.shard.parent().unwrap_or(first.shard)) {
+                    self.push(at, Event::Message { to, from, message: message.clone() });
+                }
             }
         }
     }

@@ -4,6 +4,7 @@
 //! there are 3^h leaves; with none the root is the one leaf. It makes the global root (leaves: Poseidon digests of
 //! headers).
 
+use crate::clock::MAX_DRIFT_US;
 use crate::codec::Bounded;
 use crate::crypto::{Cache, Field, poseidon};
 use crate::{ShardAddress, SnapshotHeader, genesis::MAX_LEVEL};
@@ -18,6 +19,12 @@ static NODES: LazyLock<Cache<Field>> = LazyLock::new(|| Cache::new(1024));
 pub fn round_us(epoch_us: u64) -> u64 {
     let epochs = 1_000_000_u64.checked_div(epoch_us).unwrap_or(1).clamp(1, 8);
     epoch_us.max(1).saturating_mul(epochs)
+}
+
+/// Whether a shard's time is so far ahead of a wall clock that its stamps do not tell which round a header belongs to.
+#[must_use]
+pub fn is_ahead(stamp_us: u64, now_us: u64) -> bool {
+    stamp_us > now_us.saturating_add(MAX_DRIFT_US)
 }
 
 /// The root over `leaves`; `None` if there are not exactly 3^`level` of them, or for more than 9 levels.

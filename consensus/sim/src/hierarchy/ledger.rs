@@ -38,6 +38,8 @@ pub struct Plan {
     pub payments: usize,
     /// Epochs of any length instead of one a second, and credits that are left for later.
     pub is_wild: bool,
+    /// When the first shard's time jumps ahead, and how far.
+    pub jump: (u64, u64),
     /// When shards stop.
     pub stops: BTreeMap<ShardAddress, u64>,
 }
@@ -45,6 +47,8 @@ pub struct Plan {
 /// A header.
 #[derive(Debug)]
 pub struct Issued {
+    /// When it was made. That is its stamp, unless the shard's time is ahead.
+    pub made: u64,
     /// When its quorum was there.
     pub at: u64,
     /// The header.
@@ -56,7 +60,7 @@ pub struct Issued {
 pub struct Ledger {
     /// The network.
     pub network: Arc<Network>,
-    /// In the order of their stamps.
+    /// In the order in which they were made.
     pub headers: Vec<Issued>,
 }
 
@@ -104,7 +108,7 @@ impl Ledger {
                 let inbox = shards[change.peer.index() as usize].inbox.entry(address).or_default();
                 inbox.push(Outbox { at, epoch: certified.header.epoch, sent: change.sent });
             }
-            headers.push(Issued { at, certified });
+            headers.push(Issued { made: now, at, certified });
             let length = if plan.is_wild { random.between(EPOCH_US / 3, EPOCH_US * 5 / 2) } else { EPOCH_US };
             // Cuts begin at multiples of an epoch, a little late.
             let due = if plan.is_wild { now + length } else { (now / EPOCH_US + 1) * length + random.below(20_000) };
@@ -113,14 +117,12 @@ impl Ledger {
         Ledger { network, headers }
     }
 
-    /// The root of a round: of each shard, the newest header stamped up to its end.
+    /// The root of a round: of each shard, the newest header made up to its end.
     #[must_use]
     pub fn root(&self, round: u64) -> Field {
         let mut newest: Vec<&SnapshotHeader> = self.network.genesis_headers.iter().collect();
-        for header in self.headers.iter().map(|issued| &issued.certified.header) {
-            if header.dense.time_us <= round * EPOCH_US {
-                newest[header.shard.index() as usize] = header;
-            }
+        for issued in self.headers.iter().filter(|issued| issued.made <= round * EPOCH_US) {
+            newest[issued.certified.header.shard.index() as usize] = &issued.certified.header;
         }
         let leaves: Vec<Field> = newest.into_iter().map(SnapshotHeader::poseidon).collect();
         global_root(self.network.level, &leaves).expect("there is a header for each shard")
@@ -168,21 +170,30 @@ impl Shard {
             received: channel(&self.received, peer),
         };
         let changes = LinkChanges(Bounded::truncated(touched.iter().map(change).collect()));
+        let (since, ahead_us) = plan.jump;
+        let lead_us = if number == 0 && now >= since { ahead_us.saturating_sub((now - since) / 2) } else { 0 };
         let header = SnapshotHeader {
             epoch: Epoch(self.header.epoch.0 + 1),
             predecessor: self.header.digest(),
             supply: Amount(supply),
             lamport: Lamport(now),
-            dense: DenseTime { time_us: now, shard: own.index(), replica: 0, counter: 0 },
+            dense: DenseTime { time_us: now + lead_us, shard: own.index(), replica: 0, counter: 0 },
             levels,
             links: changes.digest(),
             ..self.header.clone()
         };
         self.header = header.clone();
-        let sign = |replica: usize| header.sign(ReplicaIndex(replica as u8), &StandIn::new(key(number, replica)));
-        let signatures = Bounded::truncated((0..quorum(REPLICAS)).map(sign).collect());
-        CertifiedHeader { header, changes, signatures }
+        certify(header, changes)
     }
+}
+
+/// Has a quorum of its shard sign a header.
+pub(super) fn certify(header: SnapshotHeader, changes: LinkChanges) -> CertifiedHeader {
+    let header = SnapshotHeader { links: changes.digest(), ..header };
+    let number = header.shard.index() as usize;
+    let sign = |replica: usize| header.sign(ReplicaIndex(replica as u8), &StandIn::new(key(number, replica)));
+    let signatures = Bounded::truncated((0..quorum(REPLICAS)).map(sign).collect());
+    CertifiedHeader { header, changes, signatures }
 }
 
 /// Number of a replica's key.

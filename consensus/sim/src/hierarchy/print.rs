@@ -31,7 +31,9 @@ pub fn troubles(level: u8) -> Vec<(&'static str, Options)> {
         ("two liars in every triad", liars(&|shard, replica| shard % 3 < 2 && replica == 0)),
         ("half cut off, rounds 5 to 9", Options { is_split: true, ..plain.clone() }),
         ("a third starts with round 10", Options { late: chosen(level, |_, replica| replica == 2), ..plain.clone() }),
-        ("one shard 1.9 s late", Options { lag_us: 1_900_000, ..plain }),
+        ("one shard 1.9 s late", Options { lag_us: 1_900_000, ..plain.clone() }),
+        ("one shard an hour ahead", Options { ahead_us: 3_600_000_000, ..plain.clone() }),
+        ("one shard signs nonsense", Options { signs_nonsense: true, ..plain }),
     ]
 }
 

@@ -30,7 +30,8 @@ pub struct Traffic {
 /// on every level above.
 #[must_use]
 pub fn formula(level: u8) -> u64 {
-    let plan = Plan { level: 0, until_us: 2 * EPOCH_US, payments: 0, is_wild: false, stops: BTreeMap::new() };
+    let plan =
+        Plan { level: 0, until_us: 2 * EPOCH_US, payments: 0, is_wild: false, jump: (0, 0), stops: BTreeMap::new() };
     let Ledger { network, mut headers } = Ledger::draw(&plan, &mut Random::new(1));
     let change = LinkChange { peer: ShardAddress::ROOT, sent: Default::default(), received: Default::default() };
     let changes = vec![change; CHANNELS.min(ShardAddress::count(level) as usize - 1)];

@@ -80,6 +80,34 @@ fn a_late_clock_delays_cuts_and_changes_no_root() {
 }
 
 #[test]
+fn a_shard_that_is_an_hour_ahead_is_open_and_stands_with_its_newest_header() {
+    for level in 0..=2 {
+        let rounds = run(Options { level, ahead_us: 3_600_000_000, ..Options::default() }, 1);
+        for (round, found) in rounds.range(TROUBLE..) {
+            // A replica that gets one of its headers late counts that for a later round.
+            let is_right = found.cuts >= 95 && found.right >= 75 && !found.is_deceived;
+            assert!(is_right && found.open > 0, "level {level}, round {round}: {rounds:#?}");
+            assert!(found.ms.0 < 1_500, "nobody waits for it at level {level}: {rounds:#?}");
+        }
+    }
+}
+
+#[test]
+fn a_shard_is_no_longer_open_when_the_wall_clock_has_nearly_caught_up() {
+    let rounds = run(Options { level: 1, ahead_us: 5_800_000, ..Options::default() }, 1);
+    assert!(rounds.range(2..).all(|(_, round)| round.cuts == 100), "{rounds:#?}");
+    assert!(rounds[&(TROUBLE + 1)].open > 0 && rounds[&ROUNDS].open == 0, "{rounds:#?}");
+}
+
+#[test]
+fn absurd_epochs_and_stamps_halt_no_cut() {
+    for level in 1..=2 {
+        let rounds = run(Options { level, signs_nonsense: true, ..Options::default() }, 1);
+        assert!(rounds.range(2..).all(|(_, round)| round.cuts >= 95), "level {level}: {rounds:#?}");
+    }
+}
+
+#[test]
 fn what_a_replica_hears_grows_with_the_levels() {
     let bytes = |level| run(Options { level, ..Options::default() }, 1)[&7].bytes;
     let heard: Vec<u64> = (1..=4).map(bytes).collect();
