@@ -4,7 +4,8 @@
 //!
 //! - it starts from the triangle's genesis, and shows that no money was made or lost;
 //! - it is the proof that the node has for that round or an earlier one, or a newer proof;
-//! - a `Step` has no header from after its round, and a `Join` leads down to the node's own `Step` of its round.
+//! - a `Step` has no header from after its round, except of shards whose time is ahead;
+//! - a `Join` leads down to the node's own `Step` of its round.
 //!
 //! The caller verifies proofs, compares headers with its store, and asks a `Join`'s other two parts whether they have these proofs.
 
@@ -12,7 +13,7 @@ use crate::round_proof::RoundProof;
 use crate::rounds::Rounds;
 use smt_types::claim::Tiling;
 use smt_types::crypto::Field;
-use smt_types::hierarchy::{GlobalPath, Tree};
+use smt_types::hierarchy::{GlobalPath, Tree, is_ahead};
 use smt_types::{ShardAddress, SnapshotHeader};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -228,7 +229,8 @@ impl Held {
         if end_us > now_us {
             return Err(Refusal::Future(round));
         }
-        let late = offered.headers().iter().find(|header| header.dense.time_us > end_us);
+        let is_late = |stamp_us: u64| stamp_us > end_us && !is_ahead(stamp_us, now_us);
+        let late = offered.headers().iter().find(|header| is_late(header.dense.time_us));
         late.map_or(Ok(()), |header| Err(Refusal::Late(header.shard)))
     }
 

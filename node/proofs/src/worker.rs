@@ -96,7 +96,12 @@ impl Worker {
         let turn = self.settings.patience.max(self.took.saturating_mul(2));
         let limit = turn.saturating_mul(u32::from(self.settings.tiling.step_level()).saturating_add(1));
         if !self.round.is_open || self.round.stuck.is_some_and(|since| now.saturating_sub(since) > limit) {
-            self.move_to(source.round()?, 0);
+            let newest = source.round()?;
+            if newest < self.round.number {
+                // The node's clock was set back, so this worker's round may be hours away.
+                self.round = Round::default();
+            }
+            self.move_to(newest, 0);
         }
         if !self.round.is_open {
             return Ok(Action::Rest);

@@ -62,6 +62,11 @@ impl Crew {
         self.processes.remove(home).unwrap();
     }
 
+    /// Lets each worker look once, while no time passes.
+    pub fn look(&mut self, network: &mut Network) {
+        self.processes.values_mut().for_each(|process| process.look(network));
+    }
+
     /// Lets minutes pass. Returns the finished proofs, each as "TRIANGLE by WORKER".
     pub fn run(&mut self, network: &mut Network, minutes: u64) -> Vec<String> {
         self.run_beside(network, minutes, |_| {})

@@ -26,6 +26,8 @@ pub struct Shard {
     pub is_dead: bool,
     /// Nobody has its headers.
     pub is_lost: bool,
+    /// How far the stamps of its next headers are ahead, seconds.
+    pub ahead: u64,
     changes: u8,
     succession: Succession,
     is_closing: bool,
@@ -45,8 +47,16 @@ impl Shard {
     fn new(committee: Committee) -> Shard {
         let next = SnapshotHeader::genesis(&committee, Digest::ZERO, Amount(1000));
         let succession = Succession::new(Arc::new(committee));
-        let mut shard =
-            Shard { past: Vec::new(), next, is_dead: false, is_lost: false, changes: 0, succession, is_closing: false };
+        let mut shard = Shard {
+            past: Vec::new(),
+            next,
+            is_dead: false,
+            is_lost: false,
+            ahead: 0,
+            changes: 0,
+            succession,
+            is_closing: false,
+        };
         shard.cut(0);
         shard
     }
@@ -63,7 +73,7 @@ impl Shard {
             objects,
             log: Default::default(),
         };
-        (self.next.state, self.next.dense.time_us) = (parts.digest(), now * SECOND_US);
+        (self.next.state, self.next.dense.time_us) = (parts.digest(), (now + self.ahead) * SECOND_US);
         if std::mem::take(&mut self.is_closing) {
             self.close();
         }
@@ -186,7 +196,8 @@ impl Source for Network {
 
     fn header(&self, shard: ShardAddress, round: u64) -> Result<Option<CertifiedHeader>, WorkError> {
         let shard = &self.shards[shard.index() as usize];
-        let found = shard.past.iter().rfind(|(header, _)| !shard.is_lost && header.dense.time_us <= round * SECOND_US);
+        let end_us = (round + shard.ahead) * SECOND_US;
+        let found = shard.past.iter().rfind(|(header, _)| !shard.is_lost && header.dense.time_us <= end_us);
         Ok(found.cloned().map(|(header, _)| CertifiedHeader {
             header,
             changes: Default::default(),

@@ -121,6 +121,28 @@ fn the_global_proof_waits_for_a_lost_header_whose_money_has_arrived() {
 }
 
 #[test]
+fn money_from_a_shard_that_is_an_hour_ahead_is_proven() {
+    let (mut network, mut crew) = Crew::settled(4);
+    network.shards[60].ahead = 60 * MINUTE;
+    network.pay(60, 0);
+    crew.run(&mut network, 5);
+    assert_eq!([60, 0].map(|shard| network.proven(shard).supply.0), [999, 1001]);
+}
+
+#[test]
+fn a_worker_goes_back_with_the_clock_of_its_node() {
+    let (mut network, mut crew) = Crew::settled(4);
+    let (now, nodes) = (network.now, network.nodes.clone());
+    network.now += 60 * MINUTE;
+    (0..2).for_each(|_| crew.look(&mut network));
+    // The nodes forget the proofs of that round when they start anew.
+    (network.now, network.nodes) = (now, nodes);
+    network.pay(0, 27);
+    crew.run(&mut network, 15);
+    assert_eq!(network.proven(27).supply.0, 1001);
+}
+
+#[test]
 fn a_header_that_makes_money_is_left_out() {
     let (mut network, mut crew) = Crew::settled(4);
     network.shards[1].next.supply.0 += 1;

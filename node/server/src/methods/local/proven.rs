@@ -237,7 +237,8 @@ impl Local {
     }
 
     /// Whether the newest headers of a shard reach this node: those of its own shard, and for a replica those of its triad. A silent shard is
-    /// not waited for, because nobody repeats its last header for a replica that has missed it.
+    /// not waited for, because nobody repeats its last header for a replica that has missed it. Nor is one whose time is far ahead,
+    /// because its stamps do not show whether it is silent.
     fn expects_headers(&self, shard: ShardAddress) -> bool {
         let node = self.handle.node();
         if shard == node.shard || node.is_follower() || shard.parent() != node.shard.parent() {
@@ -246,7 +247,7 @@ impl Local {
         let epoch_us = u64::from(self.view.genesis.epoch_ms).saturating_mul(1_000);
         let silence_us = epoch_us.saturating_mul(SILENT_EPOCHS).max(SILENCE_US_MIN);
         let newest = archive::newest_of(&self.committed(), shard).and_then(|epoch| self.certified(shard, epoch));
-        newest.is_some_and(|newest| self.view.clock.now() < newest.header.dense.time_us.saturating_add(silence_us))
+        newest.is_some_and(|newest| self.view.clock.now().abs_diff(newest.header.dense.time_us) < silence_us)
     }
 
     fn proven_file(&self) -> PathBuf {
