@@ -5,7 +5,7 @@ use crate::for_each_method;
 use crate::schema::{self, Readiness, Subscribe};
 use crate::subscription::EventSink;
 use crate::traffic::TrafficSample;
-use smt_types::{Digest, NetworkId};
+use smt_types::{Digest, NetworkId, ShardAddress};
 use std::future::Future;
 
 /// The node's health.
@@ -30,8 +30,12 @@ pub struct Realm {
     pub is_closed: bool,
     /// Tells this node from all others.
     pub node: [u8; 32],
-    /// The shard's time, microseconds since 1970.
+    /// The time by the clocks of the node's peers, microseconds since 1970. Nodes of all shards agree on it, and no shard's time is earlier.
     pub time_us: u64,
+    /// The node's shard.
+    pub shard: ShardAddress,
+    /// That shard's time, which is ahead for a while after its clocks were set back.
+    pub shard_time_us: u64,
 }
 
 macro_rules! backend_trait {

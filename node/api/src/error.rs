@@ -143,7 +143,7 @@ kinds! {
     /// bytes to a node with a longer history, or read the object's state. Do not simply sign the call again.
     OutcomeUnknown = "outcome_unknown", -32001, false;
     /// The operation expires more than ten minutes from now, probably because the caller's clock is ahead. Compute the expiry from `time_us` of
-    /// `smt_nodeInfo`. Retrying does not help now, but the signature stays valid: whoever has these bytes can submit them in the ten minutes
+    /// `smt_getTime`. Retrying does not help now, but the signature stays valid: whoever has these bytes can submit them in the ten minutes
     /// before their expiry. So a call that is signed again is a second call.
     ExpiresTooLate = "expires_too_late", -32000, false;
     /// The signed operation has more bytes than are allowed.

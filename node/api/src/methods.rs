@@ -221,6 +221,11 @@ macro_rules! for_each_method {
                     "Submits a signed operation on a shared object and answers when it has run. All replicas run the same operations in the \
              same order. Sending the same bytes again is always safe: they run at most once. After the operation's expiry the node only \
              looks its outcome up by id, in a confirmed read. It gives the same answer while it keeps that outcome, and `outcome_unknown` later.";
+                "smt_getTime", GetTime, get_time, Followers, Nothing,
+                    schema::ObjectQuery => schema::ShardTime,
+                    Read, Anyone, 1, None, &[BadAddress, WrongPrefix, ShardUnavailable],
+                    "The time of an object's shard. Compute an operation's expiry from it, and request it again every minute: your own clock may \
+             be wrong, and after an error of its clocks a shard's time is ahead and runs at half speed.";
                 "smt_getOperation", GetOperation, get_operation, Followers, Past,
                     schema::OperationQuery => schema::OperationRecord,
                     Read, Redacted, 2, None, &[LoginRequired, BadAddress, WrongPrefix, UnknownObject, UnknownOperation, ShardUnavailable],

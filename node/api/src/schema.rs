@@ -35,7 +35,8 @@ pub use objects::{
     AnswerEvent, ENTRIES_LIMIT_MAX, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo, ObjectProofQuery,
     ObjectQuery, ObjectState, ObjectStateQuery, OperationQuery, OperationRecord, OperationResult, Operations,
     OperationsQuery, OrdinalQuery, Origin, ProgramQuery, ProgramReply, ReadMode, ReadObject, ReplayQuery, Replayed,
-    SCHEDULED_LISTED_MAX, ScheduleError, ScheduledCall, ScheduledCalls, Sent, StateEntry, SubmitOperation, Touched,
+    SCHEDULED_LISTED_MAX, ScheduleError, ScheduledCall, ScheduledCalls, Sent, ShardTime, StateEntry, SubmitOperation,
+    Touched,
 };
 pub use seats::{Change, OwnApproval, Seat, SeatCandidate, Seats};
 pub use storage::{QUOTA_PROGRAMS_MAX, QuotaInfo};
@@ -578,8 +579,10 @@ pub struct Part {
     pub in_flight: Decimal<u128>,
     /// Money credited between its shards that the cut does not record as sent, because the payer's shard is silent, in base units.
     pub early: Decimal<u128>,
-    /// Number of its parts that may have newer headers of that round: silent shards and triangles.
+    /// Number of its parts that may have newer headers of that round: silent shards and triangles, and shards whose time is ahead.
     pub open: u32,
+    /// The newest stamp in it, microseconds since 1970. It is after the cut's `end_us` if a shard's time is ahead.
+    pub time_us: Decimal<u64>,
     /// The canonical record.
     pub record: HexBytes,
 }
@@ -601,7 +604,8 @@ pub struct GlobalCut {
     pub in_flight: Decimal<u128>,
     /// Money credited that the cut does not record as sent, because the payer's shard is silent, in base units.
     pub early: Decimal<u128>,
-    /// Number of silent shards and triangles, which may have newer headers. If it is 0, all replicas have the same root.
+    /// Number of parts that may have newer headers: silent shards and triangles, and shards whose time is ahead. If it is 0, all replicas
+    /// have the same root.
     pub open: u32,
     /// The three triangles or shards that it is made of; none in a network of one shard.
     pub parts: Vec<Part>,
@@ -729,7 +733,7 @@ pub struct NodeInfo {
     pub readiness: Readiness,
     /// Why it is not ready; empty when it is.
     pub readiness_reasons: Vec<String>,
-    /// The shard's time by this node, microseconds since 1970. Compute an operation's expiry from it: your own clock may be wrong.
+    /// The time of this node's shard, microseconds since 1970. For an operation's expiry use `smt_getTime`, because shards can differ.
     pub time_us: Decimal<u64>,
     /// Milliseconds since the start of the process.
     pub uptime_ms: Decimal<u64>,

@@ -7,6 +7,7 @@
 use crate::gauges::Gauges;
 use crate::job::Job;
 use crate::recent::Recent;
+use smt_base::clock;
 use smt_base::process::lower_priority;
 use smt_consensus::executor;
 use smt_types::message::NodeId;
@@ -42,7 +43,7 @@ impl Programs {
             let outcome = catch_unwind(AssertUnwindSafe(|| job.run()));
             gauges.ran_programs(begin.elapsed());
             for (entry, executed) in outcome.iter().flat_map(executor::Results::entries) {
-                recent.operations().note(entry, executed);
+                recent.operations().note(entry, executed, clock::now_us());
             }
             let goes_on = hand_on(outcome.map_or_else(|panic| Job::Fail(panicked(&job, panic.as_ref())), Job::Ran));
             drop(last.replace(job));

@@ -82,6 +82,8 @@ pub struct Sample {
     pub storage: Option<(u32, Option<u64>)>,
     /// Age of the newest cut, seconds.
     pub cut_age_s: f64,
+    /// How far the shard's time is ahead of the peers' clocks, seconds.
+    pub time_ahead_s: f64,
     /// Number of reachable replicas of the own committee, including this one, and the quorum.
     pub committee: (usize, usize),
     /// Payments received here.
@@ -244,7 +246,7 @@ metrics! {
     Gauge "smt_convictions": "Kinds of evidence of misbehaviour in the own shard; above 0, a replica has signed conflicting records",
         |s| of_core(s, |core| float(core.convictions));
     Gauge "smt_global_epoch": "Smallest shard epoch in the newest global cut", |s| known(s.cut.as_ref().map(|cut| float(cut.epoch.0)));
-    Gauge "smt_cut_open_parts": "Silent shards and triangles in the newest global cut, which are represented by an older state",
+    Gauge "smt_cut_open_parts": "Shards and triangles in the newest global cut that are silent or whose time is ahead; they stand with their newest known state",
         |s| known(s.cut.as_ref().map(|cut| float(cut.open)));
     Gauge "smt_supply_units" by "place": "Base units in the newest global cut: `balances` + `in_flight` - `early` never changes",
         supply;
@@ -308,6 +310,8 @@ metrics! {
     Counter "smt_connections_refused_total": "Connections of peers that failed in the handshake", |s| count(s.swarm.hellos_refused);
     Gauge "smt_hierarchy_age_seconds": "Time since the newest cut of the hierarchy; normally one or two rounds of a second or an epoch", |s| known(s.hierarchy_age_s);
     Gauge "smt_clock_ahead_seconds": "How far this clock is ahead of the peers' clocks; negative if it is behind", |s| known(s.status.clock.ahead_us.map(|ahead| ahead as f64 / 1e6));
+    Gauge "smt_shard_time_ahead_seconds": "How far the shard's time is ahead of its replicas' clocks, because those were wrong. It falls by half a second each second",
+        |s| one(s.time_ahead_s);
     Gauge "smt_rpc_connections": "Open connections of clients", |s| count(s.traffic.connections);
     Gauge "smt_rpc_held_bytes": "Memory held for running requests and unsent replies and events; at most `memory_bytes_max`", |s| count(s.traffic.held);
     Gauge "smt_getters_waiting": "Getters and replays that wait for a thread; at most 8,192", |s| count(s.getters_waiting);

@@ -75,6 +75,7 @@ impl Backend for Examples {
         get_activity: ActivityQuery => Activity,
         get_timing: ById => Timing,
         get_scheduled_calls: ObjectQuery => ScheduledCalls,
+        get_time: ObjectQuery => ShardTime,
         get_proof_status: Empty => ProofStatus,
         get_development_accounts: Empty => DevelopmentAccounts,
         get_operation_at: OrdinalQuery => OperationRecord,
@@ -137,7 +138,15 @@ impl Backend for Examples {
     }
     fn realm(&self) -> smt_api::backend::Realm {
         let (network, genesis_hash) = (smt_types::NetworkId(1), smt_types::Digest::ZERO);
-        smt_api::backend::Realm { network, genesis_hash, is_closed: false, node: [0; 32], time_us: 0 }
+        smt_api::backend::Realm {
+            network,
+            genesis_hash,
+            is_closed: false,
+            node: [0; 32],
+            time_us: 0,
+            shard: smt_types::ShardAddress::ROOT,
+            shard_time_us: 0,
+        }
     }
     fn health(&self) -> Health {
         let reasons = self.not_ready.lock().unwrap().clone();

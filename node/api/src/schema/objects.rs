@@ -320,6 +320,13 @@ pub struct ScheduledCalls {
     pub calls: Vec<ScheduledCall>,
 }
 
+/// Reply of `smt_getTime`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ShardTime {
+    /// The time of the object's shard, microseconds since 1970.
+    pub time_us: Decimal<u64>,
+}
+
 /// Request of `smt_getProgram`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

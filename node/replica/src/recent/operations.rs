@@ -82,9 +82,9 @@ impl RecentOperations {
         step_starts(now_us).map(|start| self.step(start)).collect()
     }
 
-    /// An entry has run. It counts at its own time, so a replica that catches up shows no peak.
-    pub(crate) fn note(&mut self, entry: &Entry, executed: &Executed) {
-        let (position, time_us) = (entry.signed.header.position, entry.signed.header.dense.time_us);
+    /// An entry has run. It counts at its own time, so a replica that catches up shows no peak. If the shard's time is ahead, it counts now.
+    pub(crate) fn note(&mut self, entry: &Entry, executed: &Executed, now_us: u64) {
+        let (position, time_us) = (entry.signed.header.position, entry.signed.header.dense.time_us.min(now_us));
         if position <= self.position {
             return;
         }

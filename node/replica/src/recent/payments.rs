@@ -21,6 +21,8 @@ pub struct FinalPayment {
     pub index: u16,
     /// Its time to `final`.
     pub final_us: u64,
+    /// When it became final, microseconds since 1970.
+    pub time_us: u64,
 }
 
 /// The payments that have become final in a step.
@@ -111,7 +113,7 @@ impl RecentPayments {
             step.timed = step.timed.saturating_add(1);
             step.sum_us = step.sum_us.saturating_add(final_us);
             step.max_us = step.max_us.max(final_us);
-            self.newest.push_front(FinalPayment { batch, index: *index, final_us });
+            self.newest.push_front(FinalPayment { batch, index: *index, final_us, time_us: now_us });
             self.newest.truncate(LISTED_MAX);
         }
     }

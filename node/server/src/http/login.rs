@@ -69,7 +69,7 @@ mod tests {
     use super::*;
     use smt_types::crypto::SecretKey;
     use smt_types::login::{CHALLENGE_BYTES, Login};
-    use smt_types::{Digest, NetworkId};
+    use smt_types::{Digest, NetworkId, ShardAddress};
 
     const REALM: Realm = Realm {
         network: NetworkId(1),
@@ -77,6 +77,8 @@ mod tests {
         node: [2; 32],
         is_closed: true,
         time_us: 1 << 40,
+        shard: ShardAddress::ROOT,
+        shard_time_us: 1 << 41,
     };
 
     fn signed(issuer: Realm, host: &str) -> Vec<u8> {

@@ -43,11 +43,14 @@ impl Wills {
 
 /// Refuses now what could not run, because nobody will be there to get the error later.
 fn check(SignedOperation { operation, signature }: &SignedOperation, realm: &Realm) -> Result<(), RpcError> {
+    // Another shard's time may be ahead by any amount, so only a will for this shard is known to expire too late.
+    let is_here = operation.object.shard(realm.shard.level()) == realm.shard;
+    let time_us = if is_here { realm.shard_time_us } else { realm.time_us };
     let (kind, text) = if operation.network != realm.network {
         (ErrorKind::WrongNetwork, "the will was signed for another network")
-    } else if operation.expires_us <= realm.time_us {
+    } else if operation.expires_us <= time_us {
         (ErrorKind::OperationExpired, "the will has expired")
-    } else if !operation.is_timely(realm.time_us) {
+    } else if is_here && !operation.is_timely(time_us) {
         (ErrorKind::ExpiresTooLate, "the will expires more than ten minutes from now")
     } else if !operation.caller.verify(operation.id().0.as_bytes(), signature) {
         (ErrorKind::BadSignature, "the caller's signature is invalid")

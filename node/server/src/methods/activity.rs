@@ -168,7 +168,8 @@ impl Local {
                 payer: address_text(&payment.payer.address(), hrp),
                 payee: address_text(&payment.payee, hrp),
                 amount: Decimal(payment.amount.0),
-                time_us: Decimal(batch.header.dense.time_us),
+                // The stamp is later only if the shard's time is ahead.
+                time_us: Decimal(batch.header.dense.time_us.min(timed.time_us)),
                 final_us: Decimal(timed.final_us),
             })
         });

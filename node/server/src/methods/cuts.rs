@@ -19,6 +19,7 @@ use smt_consensus::topology::district;
 use smt_hierarchy::{Summary, is_in};
 use smt_replica::folded::Fold;
 use smt_types::header::CertifiedHeader;
+use smt_types::hierarchy::is_ahead;
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::{Canonical as _, Epoch, RealChecker, ShardAddress, SnapshotHeader, Succession};
 use std::time::Duration;
@@ -42,6 +43,7 @@ fn part(summary: &Summary) -> schema::Part {
         in_flight: Decimal(summary.in_flight),
         early: Decimal(summary.early),
         open: summary.open,
+        time_us: Decimal(summary.dense.time_us),
         record: HexBytes(summary.to_bytes()),
     }
 }
@@ -93,8 +95,12 @@ impl Local {
     }
 
     /// The newest certified header of a shard here that was stamped before a round ended. Of the own shard, `None` while
-    /// another one may be on its way, or this node may have missed it. A shard that has stopped stands with its last one.
+    /// another one may be on its way, or this node may have missed it. A shard that has stopped stands with its last one, and one whose time
+    /// is ahead with the header that this replica has folded.
     pub(super) fn snapshot_of_round(&self, shard: ShardAddress, round: u64) -> Option<CertifiedHeader> {
+        if let Some(epoch) = self.handle.folded().epoch_ahead(round, shard) {
+            return self.certified(shard, epoch);
+        }
         let reader = self.committed();
         let from = |epoch: u64| archive::headers(&reader, shard, Epoch(epoch), 1).pop();
         let end_us = self.handle.folded().end_us(round);
@@ -105,6 +111,8 @@ impl Local {
         while first <= last {
             let middle = first.midpoint(last);
             match from(middle).filter(|certified| certified.header.dense.time_us <= end_us) {
+                // Another shard can sign any epoch, and the search would not get past this one.
+                Some(certified) if certified.header.epoch.0 == u64::MAX => return Some(certified),
                 Some(certified) => (first, found) = (certified.header.epoch.0.saturating_add(1), Some(certified)),
                 None if middle == 0 => break,
                 None => last = middle.saturating_sub(1),
@@ -113,7 +121,9 @@ impl Local {
         let patience_us = u64::from(self.view.genesis.epoch_ms).saturating_mul(2_000).max(1_000_000);
         // Others are asked only when the shard itself does not answer.
         let has_waited = || self.view.clock.now() > end_us.saturating_add(patience_us) && self.behind().is_none();
-        let is_settled = !is_own || from(first).is_some() || has_waited();
+        let is_followed =
+            || from(first).is_some_and(|next| !is_ahead(next.header.dense.time_us, self.view.clock.now()));
+        let is_settled = !is_own || is_followed() || has_waited();
         found.filter(|_| is_settled)
     }
 }
@@ -193,7 +203,8 @@ impl NodeBackend {
         if let Some(found) = self.of_old_round(shard, &params).await {
             return Ok(found);
         }
-        if self.here(shard) {
+        // A follower folds no rounds, so it cannot tell which header belongs to one while its shard's time is ahead.
+        if self.takes_part(shard) || (self.here(shard) && (params.round.is_none() || !self.local.is_time_ahead())) {
             return self.local.answer_here::<GetSnapshot>(params).await;
         }
         // Genesis headers are known everywhere, and others may have been seen here.
@@ -240,11 +251,12 @@ impl NodeBackend {
         })
     }
 
-    /// Whether a reply's header is certified, and not from after the round that was asked for.
+    /// Whether a reply's header is certified, and not from after the round that was asked for, as far as its stamp tells.
     fn is_valid(&self, shard: ShardAddress, params: &schema::SnapshotQuery, snapshot: &schema::Snapshot) -> bool {
         let round = params.round.filter(|_| params.epoch.is_none());
         let end_us = round.map_or(u64::MAX, |round| self.local.handle.folded().end_us(round.0));
-        self.certified_header(shard, snapshot).is_some_and(|header| header.dense.time_us <= end_us)
+        let stamp_us = self.certified_header(shard, snapshot).map(|header| header.dense.time_us);
+        stamp_us.is_some_and(|stamp_us| stamp_us <= end_us || is_ahead(stamp_us, self.local.view.clock.now()))
     }
 
     /// A shard's header in an old round, such as a proof round: the newest that any of its replicas serves.

@@ -4,6 +4,7 @@ use super::freshness::Behind;
 use super::local::Local;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{MethodDef, Needs};
+use smt_types::hierarchy::is_ahead;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -28,6 +29,16 @@ impl Local {
     pub(super) fn peers_time_us(&self) -> u64 {
         let ahead_us = self.handle.clock().ahead_us.unwrap_or(0);
         self.view.clock.now().saturating_add_signed(ahead_us.saturating_neg())
+    }
+
+    /// The shard's time, microseconds. It never goes back, so it is ahead of the clocks for a while after they were set back.
+    pub(super) fn shard_time_us(&self) -> u64 {
+        self.peers_time_us().max(self.handle.pulse().cut_us)
+    }
+
+    /// Whether the shard's time is far ahead of the peers' clocks.
+    pub(super) fn is_time_ahead(&self) -> bool {
+        is_ahead(self.handle.pulse().cut_us, self.peers_time_us())
     }
 
     /// Why this node is behind, if it is. Never waits.

@@ -5,6 +5,7 @@ use smt_api::backend::Health;
 use smt_api::schema::Readiness;
 use smt_replica::Status;
 use smt_replica::gauges::Pulse;
+use smt_types::clock::MAX_DRIFT_US;
 
 /// A node warns when less disk space is free: soon its replica will pause.
 pub const DISK_FREE_BYTES_MIN: u64 = 2048 << 20;
@@ -21,6 +22,8 @@ pub(crate) struct Signs {
     pub(crate) status: Status,
     pub(crate) pulse: Pulse,
     pub(crate) now_us: u64,
+    /// How far the shard's time is ahead of the peers' clocks.
+    pub(crate) time_ahead_us: u64,
     /// Why reads are refused.
     pub(crate) behind: Option<Behind>,
     /// Number of connected replicas of the committee, including this one.
@@ -57,10 +60,7 @@ impl Signs {
         note(Readiness::NoQuorum, few.then(|| format!("{reachable} of the {quorum} needed replicas are reachable")));
         let effect = if self.follows { "" } else { ", so the replica signs nothing" };
         let wrong = status.clock.difference().filter(|_| status.clock.is_wrong());
-        note(
-            Readiness::Impaired,
-            wrong.map(|text| format!("{text}{effect}: correct the clock that is wrong, and restart its node")),
-        );
+        note(Readiness::Impaired, wrong.map(|text| format!("{text}{effect}: correct the clock that is wrong")));
         let is_comparing = status.voting && !status.clock.is_confirmed && !status.clock.is_wrong() && !few;
         note(Readiness::CatchingUp, is_comparing.then(|| "waiting for peers to confirm this clock".to_owned()));
         note(Readiness::CatchingUp, status.syncing.clone().filter(|_| !few));
@@ -83,6 +83,11 @@ impl Signs {
         note(Readiness::Ready, status.broken.clone());
         note(Readiness::Ready, status.false_sum.clone());
         note(Readiness::Ready, status.seat.clone());
+        let seconds = (self.time_ahead_us > MAX_DRIFT_US).then_some(self.time_ahead_us / 1_000_000);
+        let why = |seconds: u64| {
+            format!("the shard's time is {seconds} s ahead, so it runs at half speed until the clocks catch up")
+        };
+        note(Readiness::Ready, seconds.map(why));
         let free = self.disk_free_bytes.filter(|free| *free < DISK_FREE_BYTES_MIN && status.paused.is_none());
         let why = |free: u64| format!("only {} MiB of disk space left: soon the replica will pause", free >> 20);
         note(Readiness::Ready, free.map(why));
@@ -106,6 +111,7 @@ mod tests {
             status: Status { voting: true, epoch: 90, clock: clock(true, 1_000), ..Status::default() },
             pulse: Pulse { beat_us: now_us, ..Pulse::default() },
             now_us,
+            time_ahead_us: 0,
             behind: None,
             reachable: 3,
             quorum: 2,
@@ -118,7 +124,7 @@ mod tests {
     fn every_sign_has_its_state_and_its_words() {
         assert_eq!(good().health(), Health { readiness: Readiness::Ready, reasons: Vec::new(), live: true });
         type Change = fn(&mut Signs);
-        let cases: [(Change, Readiness, &str); 17] = [
+        let cases: [(Change, Readiness, &str); 18] = [
             (|s| s.status.stopped = Some("store x: write failed".into()), Readiness::Stopped, "store x: write failed"),
             (|s| s.status.forked = Some("two payments".into()), Readiness::Forked, "two payments"),
             (
@@ -143,6 +149,7 @@ mod tests {
             (|s| s.status.clock = clock(false, 0), Readiness::CatchingUp, "to confirm this clock"),
             (|s| s.status.clock = clock(false, -6_000_000), Readiness::Impaired, "6000 ms behind its peers"),
             (|s| s.behind = Some(Behind::Starting), Readiness::CatchingUp, "since its start"),
+            (|s| s.time_ahead_us = 3_600_000_000, Readiness::Ready, "time is 3600 s ahead"),
             (|s| s.pulse.behind = 3, Readiness::Ready, ""),
         ];
         for (change, state, reason) in cases {

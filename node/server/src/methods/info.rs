@@ -1,4 +1,4 @@
-//! Describes this node for `smt_nodeInfo`.
+//! Describes this node for `smt_nodeInfo`, and tells its shard's time.
 
 use super::local::Local;
 use smt_api::backend::Realm;
@@ -37,7 +37,7 @@ impl Local {
             epoch_ms: view.genesis.epoch_ms,
             readiness: health.readiness,
             readiness_reasons: health.reasons,
-            time_us: Decimal(self.realm().time_us),
+            time_us: Decimal(self.shard_time_us()),
             uptime_ms: Decimal(view.clock.uptime_ms()),
             lamport: Decimal(lamport.0),
             payments: Decimal(self.handle.pulse().reached(Stage::Final)),
@@ -51,14 +51,19 @@ impl Local {
         })
     }
 
+    pub(crate) async fn get_time(&self, _: schema::ObjectQuery) -> Result<schema::ShardTime, RpcError> {
+        Ok(schema::ShardTime { time_us: Decimal(self.shard_time_us()) })
+    }
+
     pub(super) fn realm(&self) -> Realm {
         Realm {
             network: self.view.genesis.network,
             genesis_hash: self.view.genesis_hash,
             is_closed: self.view.genesis.is_closed(),
             node: blake3::hash(&self.handle.swarm().local_peer().to_bytes()).into(),
-            // If all clocks were set back, the shard's time waits for them.
-            time_us: self.peers_time_us().max(self.handle.pulse().cut_us),
+            time_us: self.peers_time_us(),
+            shard: self.handle.node().shard,
+            shard_time_us: self.shard_time_us(),
         }
     }
 

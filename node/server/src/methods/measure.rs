@@ -23,6 +23,7 @@ impl Local {
             status: self.handle.status(),
             pulse: self.handle.pulse(),
             now_us: self.view.clock.now(),
+            time_ahead_us: self.handle.pulse().cut_us.saturating_sub(self.peers_time_us()),
             behind: self.behind(),
             reachable: self.reachable(),
             // A follower needs one replica of its shard.
@@ -43,6 +44,7 @@ impl Local {
         Sample {
             health: Some(signs.health()),
             cut_age_s: seconds(signs.pulse.idle_us()),
+            time_ahead_s: seconds(signs.time_ahead_us),
             committee: (signs.reachable, signs.quorum),
             status: signs.status,
             pulse: signs.pulse,

@@ -207,13 +207,15 @@ impl Local {
         }
         drop(live);
         let (objects, clock, cache) = (self.handle.objects.clone(), self.view.clock, self.cache.clone());
-        let turn = Turn::Getters(query.object);
+        let (turn, cut_us) = (Turn::Getters(query.object), self.handle.pulse().cut_us);
         let run = move || {
             // Taken only now, so that calls that wait keep no old state in memory.
             let live = objects.borrow().clone();
             let queried = cache.get(&query, live.journal(), usize::MAX).or_else(|| {
+                // The shard's time may be ahead of this clock, and a getter must not see a time before one that a mutator has stored.
+                let time_us = clock.now().max(cut_us).max(live.time_us());
                 let queried =
-                    Arc::new(live.query(&query.object, query.method, &query.arguments, clock.now(), query.caller)?);
+                    Arc::new(live.query(&query.object, query.method, &query.arguments, time_us, query.caller)?);
                 cache.insert(query, live.ran(), queried.clone());
                 Some(queried)
             })?;

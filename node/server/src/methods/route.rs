@@ -14,7 +14,7 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{
     GetAccount, GetAccountHistory, GetActivity, GetEvidence, GetNodeInfo, GetObject, GetObjectProof, GetObjectState,
     GetOperation, GetOperationAt, GetOperations, GetPaymentProof, GetProgram, GetProof, GetQuota, GetReceipt,
-    GetScheduledCalls, GetSeqProof, GetStateParts, GetTiming, GetTransaction, GetTransactions, MethodDef as _,
+    GetScheduledCalls, GetSeqProof, GetStateParts, GetTime, GetTiming, GetTransaction, GetTransactions, MethodDef as _,
     ReadObject, ReplayOperation, SubmitOperation,
 };
 use smt_api::schema;
@@ -284,6 +284,11 @@ impl Backend for NodeBackend {
                 answer => return answer,
             }
         }
+    }
+
+    async fn get_time(&self, params: schema::ObjectQuery) -> Result<schema::ShardTime, RpcError> {
+        let shard = self.address(&params.object)?.shard(self.level());
+        self.answer::<GetTime>((!self.here(shard)).then_some(shard), params).await
     }
 
     async fn get_operation(&self, params: schema::OperationQuery) -> Result<schema::OperationRecord, RpcError> {
