@@ -42,9 +42,11 @@ export interface Part {
   in_flight: string;
   early: string;
   open: number;
+  /** Its newest stamp. */
+  time_us: string;
 }
 
-export interface Cut extends Omit<Part, "triangle"> {
+export interface Cut extends Omit<Part, "triangle" | "time_us"> {
   end_us: string;
   parts: Part[];
 }

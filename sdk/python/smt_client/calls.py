@@ -22,8 +22,9 @@ FUEL_MAX = 10_000_000
 CALL_SECONDS = 120
 #: The default timeout. It outlasts the call, because an expired operation is answered with its outcome.
 OUTCOME_SECONDS = CALL_SECONDS + 30
-#: How far a node's time may be ahead of this machine's. A node that lies about it could hold a call back for so long.
-AHEAD_SECONDS_MAX = 3600
+#: How far a shard's time may be ahead of this machine's: a day, which covers a clock that was set to the wrong time zone. A node that lies
+#: about it could hold a call back for so long.
+AHEAD_SECONDS_MAX = 86_400
 #: These errors say that an endpoint lacks the history.
 FORGOTTEN = {"outcome_unknown", "pruned"}
 #: Network, object, caller, lane, seq, expiry, fuel, method, and the length of the arguments.
@@ -50,12 +51,13 @@ class _Lane:
     number: int
     #: How far the shard's time is ahead of `time.time()`.
     ahead: float
+    #: When that was measured.
+    opened_at: float
     next: int = 0
-    signed_at: float = 0
 
     def is_stale(self) -> bool:
-        """The shard forgets a lane whose calls have all expired."""
-        return time.time() > self.signed_at + CALL_SECONDS / 2
+        """The shard forgets a lane whose calls have all expired. And `ahead` goes out of date, because a shard that is ahead runs at half speed."""
+        return abs(time.time() - self.opened_at) > CALL_SECONDS / 2
 
 
 class Calls:
@@ -109,7 +111,7 @@ class Calls:
                 await endpoints.repeat(endpoints.channel, wait)
                 lane = self._lanes.pop(name, None)
                 if lane is None or lane.is_stale():
-                    lane = _Lane(secrets.randbits(64), await self._ahead_seconds(wait))
+                    lane = await self._new_lane(address, wait)
                 call = _open_call(network, await _sign(signer, network, lane, target, method, arguments, fuel))
                 if store := self._journal.store(network.hash) if self._journal and is_journaled else None:
                     store.claim(bytes.fromhex(call.id), claims)
@@ -128,7 +130,7 @@ class Calls:
 
     async def sign_alone(self, signer: Signer, address: Address, method: int, arguments: bytes, wait: Wait) -> bytes:
         """Signs a call in a lane of its own, for somebody else to submit. The caller is `within` the `wait`."""
-        network, lane = await self._endpoints.network(wait), _Lane(secrets.randbits(64), await self._ahead_seconds(wait))
+        network, lane = await self._endpoints.network(wait), await self._new_lane(address, wait)
         return await _sign(signer, network, lane, address_bytes(address, network.prefix), method, arguments, FUEL_MAX)
 
     async def open_calls(self, wait: Wait) -> list[OpenCall]:
@@ -183,15 +185,16 @@ class Calls:
             details = {"id": call.id, "operation": call.signed.hex()}
             return SmtError("outcome_unknown", f"the call is signed and may have run: {error}", False, details, from_node=is_forgotten)
 
-    async def _ahead_seconds(self, wait: Wait) -> float:
+    async def _new_lane(self, address: Address, wait: Wait) -> _Lane:
         async def attempt() -> float:
-            return (await self._endpoints.ask("smt_nodeInfo")).number("time_us") / 1e6 - time.time()
+            return (await self._endpoints.ask("smt_getTime", object=address)).number("time_us") / 1e6 - time.time()
 
         # An error here must not pass for the outcome of a call.
         ahead = await self._endpoints.repeat(attempt, wait, is_unproven)
         if ahead > AHEAD_SECONDS_MAX:
-            raise SmtError("wrong_clock", f"this machine's clock is {ahead // 60:.0f} minutes behind the node's; set the one that is wrong")
-        return ahead
+            advice = "if it is right, use another node or tell the operators"
+            raise SmtError("wrong_clock", f"this machine's clock is {ahead // 3600:.0f} hours behind the shard's time; {advice}")
+        return _Lane(secrets.randbits(64), ahead, time.time())
 
     def _forget_stale_lanes(self) -> None:
         for name, lane in list(itertools.islice(self._lanes.items(), 2)):
@@ -206,8 +209,8 @@ def check_length(arguments: bytes) -> bytes:
 
 
 async def _sign(signer: Signer, network: Network, lane: _Lane, target: bytes, method: int, arguments: bytes, fuel: int) -> bytes:
-    caller, lane.signed_at = public_key_of(signer), time.time()
-    expiry = int((lane.signed_at + lane.ahead + CALL_SECONDS) * 1e6)
+    caller = public_key_of(signer)
+    expiry = int((time.time() + lane.ahead + CALL_SECONDS) * 1e6)
     record = _HEAD.pack(network.number, target, caller, lane.number, lane.next, expiry, fuel, method, len(arguments)) + arguments
     return record + await signature(signer, caller, _id(record))
 

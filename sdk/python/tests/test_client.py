@@ -13,8 +13,10 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from websockets.asyncio.client import connect
 from websockets.asyncio.server import serve
@@ -118,6 +120,15 @@ class Blocking(unittest.TestCase):
         self.assertEqual(list(wrong), [])
         threading.Timer(0.1, self.connection.close).start()
         self.assertRaisesRegex(SmtError, "closed", list, get(self.table, "nothing").watch())
+
+    def test_a_busy_lane_follows_a_shard_whose_time_runs_at_half_speed(self):
+        # To the client, that looks like a clock of its own that runs too fast.
+        now, gained = time.time, 0
+        with mock.patch("smt_client.calls.time") as clock:
+            clock.time = lambda: now() - 7200 + gained
+            for count in range(1, 21):
+                gained += 40
+                self.assertEqual(add(self.table, "half speed"), count)
 
     def test_dropped_watches_do_not_count(self):
         for _ in range(1100):

@@ -21,8 +21,9 @@ use tokio::time::Instant;
 
 /// The registry's limit. A node lowers it to the limit of the object that is called.
 const FUEL: u64 = 60_000_000;
-/// How far a node's time may be ahead of this machine's. A node that lies about it could hold a call back for so long.
-const AHEAD_US_MAX: i64 = 3_600_000_000;
+/// How far a shard's time may be ahead of this machine's: a day, which covers a clock that was set to the wrong time zone. A node that lies
+/// about it could hold a call back for so long.
+const AHEAD_US_MAX: i64 = 86_400_000_000;
 /// The same bytes are sent until they expire, and then for half a minute more: an expired call is answered with its outcome.
 const OUTCOME_PATIENCE: Duration = Duration::from_micros(CALL_US).saturating_add(PATIENCE);
 /// To a user, these kinds mean that nothing was sent. So they are never reported for a signed call, even if the endpoint uses them.
@@ -148,39 +149,41 @@ impl Connection {
         let raw = object.within(network.prefix())?;
         let lane = match last.filter(Lane::is_recent) {
             Some(lane) => lane,
-            None => self.since(start).new_lane().await?,
+            None => self.since(start).new_lane(object).await?,
         };
-        let signed_at_us = now_us();
         let operation = Operation {
             network: NetworkId(network.number()),
             object: raw,
             caller: signer.public()?,
             lane: lane.number,
             seq: Seq(lane.next),
-            expires_us: (signed_at_us + CALL_US).saturating_add_signed(lane.ahead_us),
+            expires_us: (now_us() + CALL_US).saturating_add_signed(lane.ahead_us),
             fuel: FUEL,
             method,
             arguments: Bounded::truncated(check_length(arguments)?.to_vec()),
         };
         let signature =
             self.within(self.since(start).deadline(OUTCOME_PATIENCE), signer.sign(operation.id().0)).await?;
-        Ok((SignedOperation { operation, signature }, Lane { next: lane.next + 1, signed_at_us, ..lane }))
+        Ok((SignedOperation { operation, signature }, Lane { next: lane.next + 1, ..lane }))
     }
 
     fn call_journal(&self, network: &Network) -> Option<Journal> {
         self.journal().map(|folder| Journal::new(folder, network.hash()))
     }
 
-    async fn new_lane(&self) -> Result<Lane> {
-        let time_us: u64 = self.fetch("smt_nodeInfo", &json!({}), |info| field(&info, "time_us")).await?;
-        let ahead_us = time_us.checked_signed_diff(now_us()).unwrap_or(i64::MAX);
+    async fn new_lane(&self, object: Address) -> Result<Lane> {
+        let params = json!({ "object": object.to_string() });
+        let time_us: u64 = self.fetch("smt_getTime", &params, |reply| field(&reply, "time_us")).await?;
+        let opened_at_us = now_us();
+        let ahead_us = time_us.checked_signed_diff(opened_at_us).unwrap_or(i64::MAX);
         if ahead_us > AHEAD_US_MAX {
-            let minutes = ahead_us / 60_000_000;
-            let text =
-                format!("this machine's clock is {minutes} minutes behind the node's; set the one that is wrong");
+            let hours = ahead_us / 3_600_000_000;
+            let text = format!(
+                "this machine's clock is {hours} hours behind the shard's time; if it is right, use another node or tell the operators"
+            );
             return Err(Error::new("wrong_clock", text));
         }
-        Ok(Lane { number: u64::from_le_bytes(random()), next: 0, ahead_us, signed_at_us: 0 })
+        Ok(Lane { number: u64::from_le_bytes(random()), next: 0, ahead_us, opened_at_us })
     }
 
     async fn resend(&self, call: &OpenCall) -> (Sent, Option<Record>) {

@@ -85,18 +85,30 @@ pub(crate) struct Lane {
     pub(crate) next: u64,
     /// How far the shard's time is ahead of this machine's.
     pub(crate) ahead_us: i64,
-    /// When its last call was signed, by this machine's clock.
-    pub(crate) signed_at_us: u64,
+    /// When that was measured, by this machine's clock.
+    pub(crate) opened_at_us: u64,
 }
 
 impl Lane {
-    /// Whether the shard surely still knows it. A shard forgets a lane whose calls have all expired.
+    /// Whether it may take another call. A shard forgets a lane whose calls have all expired, and a shard whose time is ahead runs at half
+    /// speed, so `ahead_us` goes out of date however busy the lane is.
     pub(crate) fn is_recent(&self) -> bool {
-        now_us() <= self.signed_at_us + CALL_US / 2
+        now_us().abs_diff(self.opened_at_us) <= CALL_US / 2
     }
 }
 
 /// This machine's time, microseconds since 1970.
 pub(crate) fn now_us() -> u64 {
     SystemTime::UNIX_EPOCH.elapsed().map_or(0, |time| time.as_micros() as u64)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lane_ends_a_minute_after_the_shards_time_was_measured_or_when_this_clock_is_set_back() {
+        let is_recent = |opened_at_us| Lane { number: 1, next: 1_000, ahead_us: 0, opened_at_us }.is_recent();
+        assert_eq!([now_us(), now_us() - CALL_US, now_us() + CALL_US].map(is_recent), [true, false, false]);
+    }
 }

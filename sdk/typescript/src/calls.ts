@@ -4,6 +4,7 @@
 // is not known to have run, because those behind it may wait in vain, and after an idle minute, because the shard forgets a lane whose calls
 // have all expired.
 import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
+import { shardOf } from "./committee.js";
 import { type Connection } from "./connection.js";
 import { distrust } from "./distrust.js";
 import { badReply, SmtError } from "./error.js";
@@ -60,7 +61,7 @@ interface Lane {
   number: Uint8Array;
   next: number;
   underWay: number;
-  /** When its last call was signed, by `Date.now()`. */
+  /** When its last call was signed, by the shard's time. */
   signedAt: number;
   /** Wakes the call that waits for room. */
   freed?: () => void;
@@ -73,12 +74,23 @@ interface Line {
   lane?: Lane | undefined;
 }
 
+/** What is known of a shard's time. */
+interface Clock {
+  /** Requests how far it is ahead of `Date.now()`. */
+  measure: () => Promise<number>;
+  /** The last result, and when it came. */
+  last?: { aheadMs: number; at: number } | undefined;
+}
+
 const DOMAIN = "smt 2026-12-22 operation";
 const UNDER_WAY_MAX = 64;
 /** A call expires so long after it is signed. */
 const CALL_MS = 120_000;
-/** How far a node's time may be ahead of this device's. A node that lies about it could hold a call back for so long. */
-const AHEAD_MS_MAX = 3_600_000;
+/**
+ * How far a shard's time may be ahead of this device's: a day, which covers a clock that was set to the wrong time zone. A node that lies about
+ * it could hold a call back for so long.
+ */
+const AHEAD_MS_MAX = 86_400_000;
 /** How often a call is sent again to find an endpoint with a longer history. Enough for a few endpoints. */
 const FORGOTTEN_MAX = 8;
 
@@ -94,8 +106,8 @@ export class Calls {
   readonly #newest = new Map<Address, bigint>();
   /** By object, the highest one from before a confirmed read, which replaces it. */
   readonly #doubted = new Map<Address, bigint>();
-  /** How far the shard's time is ahead of `Date.now()`, and when that was measured. */
-  #clock: { aheadMs: number; at: number } | undefined;
+  /** By the index of the shard. */
+  readonly #clocks = new Map<number, Clock>();
 
   constructor(connection: Connection, link: Link, journal: CallJournal | undefined) {
     this.#connection = connection;
@@ -141,14 +153,14 @@ export class Calls {
     const turn = line.signed;
     const signing = this.#sign(signer, unsigned, line, turn, new Deadline(options), whole);
     line.signed = Promise.allSettled([turn, signing]).then(() => {});
-    const { network, call, lane } = await signing;
+    const { network, call, lane, clock } = await signing;
     try {
       // An expired call is answered with its outcome, so it is worth sending for a little longer.
       const deadline = options.timeout === undefined ? new Deadline(options, CALL_MS + PATIENCE_MS) : whole;
       return await this.#deliver(network, call, deadline, unsigned.skipsJournal);
     } catch (error) {
       const hasRun = this.saw(call.object, error as SmtError);
-      if (!hasRun && line.lane === lane) line.lane = this.#clock = undefined;
+      if (!hasRun && line.lane === lane) line.lane = clock.last = undefined;
       throw error;
     } finally {
       lane.underWay--;
@@ -200,18 +212,19 @@ export class Calls {
   async #sign(signer: Signer, unsigned: Unsigned, line: Line, turn: Promise<void>, reach: Deadline, whole: Deadline) {
     const network = await this.#connection.network(reach);
     const object = addressBytes(unsigned.object, network.address_prefix);
-    const aheadMs = await this.#aheadMs(reach);
+    const clock = this.#clockOf(shardOf(object, network.level), unsigned.object);
+    const aheadMs = await this.#aheadMs(clock, reach);
     await this.#link.until(turn, whole);
-    const lane = await this.#laneWithRoom(line, whole);
+    const lane = await this.#laneWithRoom(line, aheadMs, whole);
     whole.check();
-    const signedAt = Date.now();
+    const signedAt = Date.now() + aheadMs;
     const record = concatBytes(
       little(4, network.network),
       object,
       publicKeyOf(signer),
       lane.number,
       little(8, lane.next),
-      little(8, BigInt(signedAt + aheadMs + CALL_MS) * 1000n),
+      little(8, BigInt(signedAt + CALL_MS) * 1000n),
       little(8, unsigned.fuel),
       little(4, unsigned.method),
       little(4, unsigned.arguments.length),
@@ -228,30 +241,38 @@ export class Calls {
     lane.next++;
     lane.underWay++;
     lane.signedAt = signedAt;
-    return { network, call, lane };
+    return { network, call, lane, clock };
   }
 
-  async #laneWithRoom(line: Line, deadline: Deadline): Promise<Lane> {
+  async #laneWithRoom(line: Line, aheadMs: number, deadline: Deadline): Promise<Lane> {
     for (;;) {
-      if (line.lane?.underWay === 0 && Date.now() > line.lane.signedAt + CALL_MS / 2) line.lane = undefined;
-      const lane = (line.lane ??= { number: crypto.getRandomValues(new Uint8Array(8)), next: 0, underWay: 0, signedAt: Date.now() });
+      const now = Date.now() + aheadMs;
+      if (line.lane?.underWay === 0 && now > line.lane.signedAt + CALL_MS / 2) line.lane = undefined;
+      const lane = (line.lane ??= { number: crypto.getRandomValues(new Uint8Array(8)), next: 0, underWay: 0, signedAt: now });
       if (lane.underWay < UNDER_WAY_MAX) return lane;
       await this.#link.until(new Promise<void>((wake) => (lane.freed = wake)), deadline);
     }
   }
 
-  /** Calls expire by the shard's time, so this device's clock may be wrong. */
-  async #aheadMs(deadline: Deadline): Promise<number> {
-    if (this.#clock && Math.abs(Date.now() - this.#clock.at) <= CALL_MS / 2) return this.#clock.aheadMs;
-    const aheadMs = await this.#connection.repeat(() => this.#measureClock().catch(distrust), deadline);
+  /** Calls expire by the shard's time, so this device's clock may be wrong. The difference changes, because a shard that is ahead runs at half speed. */
+  async #aheadMs(clock: Clock, deadline: Deadline): Promise<number> {
+    if (clock.last && Math.abs(Date.now() - clock.last.at) <= CALL_MS / 2) return clock.last.aheadMs;
+    const aheadMs = await this.#connection.repeat(() => clock.measure().catch(distrust), deadline);
     if (aheadMs > AHEAD_MS_MAX) {
-      throw new SmtError("wrong_clock", `this device's clock is ${Math.floor(aheadMs / 60_000)} minutes behind the node's; set the one that is wrong`);
+      const advice = "if it is right, use another node or tell the operators";
+      throw new SmtError("wrong_clock", `this device's clock is ${Math.floor(aheadMs / 3_600_000)} hours behind the shard's time; ${advice}`);
     }
-    this.#clock = { aheadMs, at: Date.now() };
+    clock.last = { aheadMs, at: Date.now() };
     return aheadMs;
   }
 
-  readonly #measureClock = shared(async () => Number(u64Field(await this.#connection.call("smt_nodeInfo"), "time_us") / 1000n) - Date.now());
+  /** `object` is any object of that shard. */
+  #clockOf(shard: number, object: Address): Clock {
+    const measure = async () => Number(u64Field(await this.#connection.call("smt_getTime", { object }), "time_us") / 1000n) - Date.now();
+    const clock = this.#clocks.get(shard) ?? { measure: shared(measure) };
+    this.#clocks.set(shard, clock);
+    return clock;
+  }
 
   /** Sends the same bytes until they have an outcome, and then removes them from the journal. Throws only `SmtError`. */
   async #deliver(network: Network, call: OpenCall, deadline: Deadline, skipsJournal = false): Promise<Outcome> {

@@ -45,7 +45,7 @@ export class List {
   }
 
   answer = async (method: string, params: any, notify: Notify): Promise<unknown> => {
-    if (method === "smt_nodeInfo") return nodeInfo();
+    if (method === "smt_nodeInfo" || method === "smt_getTime") return nodeInfo();
     if (method === "smt_getGenesis") return genesis;
     if (method === "smt_readObject") return { ...this.#get(params), ordinal: String(this.#ordinal) };
     if (method === "smt_subscribe") return this.#watch(params, notify);

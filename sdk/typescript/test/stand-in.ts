@@ -66,7 +66,7 @@ export class Counter {
 
   answer = async (method: string, params: any, notify: Notify, socket: WebSocket): Promise<unknown> => {
     const ordinal = () => String(this.log.length * 1024);
-    if (method === "smt_nodeInfo") return nodeInfo();
+    if (method === "smt_nodeInfo" || method === "smt_getTime") return nodeInfo();
     if (method === "smt_getGenesis") return genesis;
     if (method === "smt_getOperations") return { operations: [], next: String((this.log.length + 1) * 1024) };
     if (method === "smt_readObject") return { answer: bytesToHex(encode(this.total)), ordinal: ordinal() };

@@ -4,6 +4,7 @@ import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { WebSocket } from "ws";
 import { addressBytes, addressText, Connection, decode, encode, Key, SharedObject, SmtError, t } from "../src/index.js";
 import { signRecord } from "../src/key.js";
+import { genesisOf } from "./genesis.js";
 import { Counter, genesis, nodeInfo, refuse, serve } from "./stand-in.js";
 
 // From the worked example of docs/reference/formats.md.
@@ -49,7 +50,7 @@ test("an operation has the bytes of the worked example", async () => {
   let sent = "";
   const server = await serve((method, params) => {
     if (method === "smt_getGenesis") return genesis;
-    if (method === "smt_nodeInfo") return nodeInfo();
+    if (method === "smt_nodeInfo" || method === "smt_getTime") return nodeInfo();
     sent = params.operation;
     return { answer: "f6", ordinal: "1024" };
   });
@@ -175,7 +176,7 @@ test("no answer makes a client sign a call again, and one without an outcome end
   let error: object | undefined;
   const server = await serve((method, params) => {
     if (method === "smt_getGenesis") return genesis;
-    if (method === "smt_nodeInfo") return nodeInfo();
+    if (method === "smt_nodeInfo" || method === "smt_getTime") return nodeInfo();
     sent.push(params.operation);
     if (error) throw error;
     return { answer: "05", ordinal: "2048" };
@@ -195,13 +196,14 @@ test("no answer makes a client sign a call again, and one without an outcome end
   server.close();
 });
 
-test("a call expires by the node's time, and one without an answer ends as unknown", async (context) => {
+test("a call expires by the shard's time, and one without an answer ends as unknown", async (context) => {
   const [sent, now] = [[] as string[], Date.now];
   let [ahead, passed, isDown] = [-86_400_000, 0, false];
   context.mock.method(Date, "now", () => now() + passed);
   const server = await serve((method, params) => {
     if (method === "smt_getGenesis") return genesis;
-    if (method === "smt_nodeInfo") return nodeInfo(Date.now() + ahead);
+    if (method === "smt_nodeInfo") return nodeInfo();
+    if (method === "smt_getTime") return nodeInfo(Date.now() + ahead);
     sent.push(params.operation);
     if (!isDown) return { answer: "05", ordinal: "2048" };
     passed += 61_000;
@@ -209,17 +211,50 @@ test("a call expires by the node's time, and one without an answer ends as unkno
   });
   const connection = connect(server);
   const object = new SharedObject(connection, TABLE, key);
-  for (ahead of [-86_400_000, 3_000_000]) {
+  for (ahead of [-86_400_000, 50_000_000]) {
     await add(object, 5);
     const { seq, expires } = place(sent.pop()!);
     assert.ok(seq === 0 && Math.abs(expires - (Date.now() + ahead + 120_000)) < 10_000);
     passed += 61_000;
   }
-  ahead = 3_700_000;
+  ahead = 87_000_000;
   await assert.rejects(add(object, 5), kind("wrong_clock"));
   [ahead, isDown] = [0, true];
   await assert.rejects(add(object, 5), (error: SmtError) => error.kind === "outcome_unknown" && !error.retryable && error.details.operation === sent[0]);
   assert.deepEqual([sent.length, new Set(sent).size], [3, 1]);
+  connection.close();
+  server.close();
+});
+
+test("each shard has its own time, which may jump ahead and then run at half speed", async (context) => {
+  const [network, now] = [genesisOf({ level: 1 }), Date.now];
+  const [first, last] = [0, 255].map((byte) => addressText(new Uint8Array(32).fill(byte), "smtdev")) as [string, string];
+  let [ahead, passed, sent] = [0, 0, ""];
+  context.mock.method(Date, "now", () => now() + passed);
+  const timeOf = (object: string) => Date.now() + (object === last ? ahead : 0);
+  const server = await serve((method, params) => {
+    if (method === "smt_getGenesis") return network;
+    if (method === "smt_nodeInfo") return { ...nodeInfo(), genesis_hash: network.hash };
+    if (method === "smt_getTime") return nodeInfo(timeOf(params.object));
+    sent = params.operation;
+    return { answer: "05", ordinal: "2048" };
+  });
+  const connection = connect(server);
+  const call = async (address: string) => {
+    await add(new SharedObject(connection, address, key), 5);
+    const { seq, expires } = place(sent);
+    assert.ok(Math.abs(expires - (timeOf(address) + 120_000)) < 30_000);
+    return seq;
+  };
+  await call(last);
+  passed += 40_000;
+  assert.equal(await call(last), 1);
+  [ahead, passed] = [3_600_000, passed + 40_000];
+  assert.equal(await call(last), 0, "the shard has forgotten the lane");
+  for (let round = 0; round < 30; round++) {
+    [ahead, passed] = [ahead - 10_000, passed + 20_000];
+    assert.deepEqual([await call(first), await call(last)], [round, round + 1]);
+  }
   connection.close();
   server.close();
 });

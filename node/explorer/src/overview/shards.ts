@@ -7,15 +7,17 @@ type Finding = [word: string, health: Health];
 
 /** What the newest cut says of a triangle, `levels` deep. Only triangles with silent parts are requested, so a healthy network takes one call. */
 async function findingsIn(triangle: string, level: number, levels: number): Promise<Finding[]> {
-  const { round, parts } = await call<Cut>("smt_getGlobalCut", { triangle });
+  const { round, end_us, parts } = await call<Cut>("smt_getGlobalCut", { triangle });
   const depth = tritsOf(triangle).length + 1;
   const found: Finding[] = [];
   for (const word of wordsAt(depth, triangle)) {
     const part = parts.find((part) => part.triangle === word);
     if (!part) continue;
-    if (part.round !== round || (part.open > 0 && depth >= level)) found.push([word, "stalled"]);
+    // A shard whose time is ahead is open although it works.
+    const isAhead = Number(part.time_us) > Number(end_us);
+    if (part.round !== round || (part.open > 0 && depth >= level && !isAhead)) found.push([word, "stalled"]);
     else if (part.open === 0) found.push([word, "working"]);
-    else if (levels <= 1) found.push([word, "degraded"]);
+    else if (levels <= 1 || depth >= level) found.push([word, "degraded"]);
     else found.push(...(await findingsIn(word, level, levels - 1).catch(() => [])));
   }
   return found;

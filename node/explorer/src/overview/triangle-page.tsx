@@ -19,7 +19,7 @@ function CutCard({ triangle, level }: { triangle: string; level: number }) {
   const { reply: cut, error } = useReply<Cut>("smt_getGlobalCut", { triangle }, 2000);
   const kind = tritsOf(triangle).length + 1 < level ? "triangle" : "shard";
   const columns: Column<Part>[] = [
-    { name: "Part", cell: (part) => <><a href={href(kind, part.triangle)}>{kind} {part.triangle}</a> {part.open > 0 && <Badge tone="bad">{part.open} silent</Badge>}</> },
+    { name: "Part", cell: (part) => <><a href={href(kind, part.triangle)}>{kind} {part.triangle}</a> {part.open > 0 && <Badge tone="bad">{part.open} {Number(part.time_us) > Date.now() * 1000 ? "silent or ahead" : "silent"}</Badge>}</> },
     { name: "Epoch", cell: ({ epoch }) => <Amount of={epoch} />, align: "right" },
     { name: "In accounts", cell: ({ supply }) => <Amount of={supply} />, align: "right" },
   ];
@@ -34,7 +34,7 @@ function CutCard({ triangle, level }: { triangle: string; level: number }) {
             ["In accounts", <Amount of={cut.supply} />],
             ["In flight between its shards", <Amount of={cut.in_flight} />],
             ["Credited early", cut.early !== "0" && <Amount of={cut.early} />],
-            ["Silent", cut.open === 0 ? "nobody" : `${counted(cut.open, "part")}, for which an older state stands in`],
+            ["Silent", cut.open === 0 ? "nobody" : `${counted(cut.open, "part")}, without a header of this round's time, so the newest known state stands in`],
           ]}
         />
       ) : <Trouble of={error} what="The cut" />}

@@ -75,7 +75,7 @@ const Marks = () => (
         ["verified, in green", "This browser has read the figure from bytes that it has checked against the pinned genesis."],
         ["reported", "It is the node's word. Lists, rates, times, operations and the answers of methods have no proofs."],
         ["not pinned", "The check has passed, but against a genesis that the node has chosen."],
-        ["outdated", "The signatures are valid, but the state is more than a minute old."],
+        ["outdated", "The signatures are valid, but the state is dated more than a minute before or after this computer's time."],
         ["old keys", "The signatures are valid, but their committee has been replaced since."],
       ]}
     />

@@ -4,6 +4,7 @@ use crate::stand_in::*;
 use serde_json::{Value, json};
 use smt_client::{Connection, Key, SharedObject, Signer, Signing};
 use std::collections::BTreeSet;
+use std::time::SystemTime;
 
 const SUBMIT: &str = "smt_submitOperation";
 
@@ -60,6 +61,16 @@ async fn concurrent_calls_of_a_key_keep_their_order() {
     assert!(
         sent.zip(0u8..).all(|(operation, at)| operation.seq.0 == u64::from(at) && *operation.arguments == [0x81, at])
     );
+}
+
+#[tokio::test]
+async fn a_call_expires_by_the_time_of_its_objects_shard() {
+    let time_us = SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs() * 1_000_000 + 7_200_000_000;
+    let ahead = move |call: &Value| vec![result(call, json!({ "time_us": time_us.to_string() }))];
+    let stand_in = StandIn::new(move |call| (call["method"] == "smt_getTime").then(|| ahead(call))).await;
+    assert_eq!(echo(&object(&stand_in.connection()), 1).await, Ok(1));
+    assert_eq!(stand_in.calls("smt_getTime")[0], json!({ "object": address().to_string() }));
+    assert!(submitted(&stand_in.calls(SUBMIT)[0]).operation.is_timely(time_us));
 }
 
 #[tokio::test]

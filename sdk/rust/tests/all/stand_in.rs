@@ -105,6 +105,7 @@ impl StandIn {
             "smt_nodeInfo" => json!({
                 "genesis_hash": self.genesis.to_hex(), "address_prefix": "smtdev", "time_us": time_us, "registry": address().to_string(),
             }),
+            "smt_getTime" => json!({ "time_us": time_us }),
             "smt_getGenesis" => self.genesis_reply.clone(),
             "smt_readObject" => json!({ "ordinal": "1", "answer": params["arguments"] }),
             "smt_submitOperation" => {
