@@ -44,6 +44,7 @@ mod light_client;
 mod network_activity;
 mod network_bank;
 mod network_bulk;
+mod network_clocks;
 mod network_faults;
 mod network_hierarchy;
 mod network_join;
