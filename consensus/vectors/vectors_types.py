@@ -626,7 +626,7 @@ def seat_records(home, signed):
     stamp, log = u64(12) + dense(1_770_000_000_500_000, home[0], 1, 0), u64(77) + blake3(b"entry")
     report = u32(NETWORK) + shard(home) + committees[0][1] + u64(2) + u32(0) + u8(1) + blake3(b"base") + 3 * many([])
     report += stamp + log + u8(0) + many([change, u8(1) + u16(2)])
-    value = u32(NETWORK) + shard(home) + u64(2) + blake3(b"base") + 4 * many([]) + stamp + log + u64(1) + u8(1) + u8(0)
+    value = u32(NETWORK) + shard(home) + u64(2) + blake3(b"base") + 3 * many([]) + stamp + log + u64(1) + u8(1) + u8(0)
     value += u8(1) + change
     name = digest("Report", report)
     return {

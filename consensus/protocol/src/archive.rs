@@ -33,7 +33,7 @@ pub(crate) fn forgotten_key(epoch: Epoch, header: &Digest) -> Vec<u8> {
     key
 }
 
-/// The writes by which a batch leaves the live window with the cut of `epoch`.
+/// The writes by which a batch stops being live with the cut of `epoch`.
 pub(crate) fn forget(header: &Digest, number: (ReplicaIndex, BatchNumber), epoch: Epoch) -> [Write; 3] {
     [
         delete(Column::Live, header.0.to_vec()),

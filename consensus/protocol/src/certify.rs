@@ -217,7 +217,7 @@ impl SlotState {
     }
 }
 
-/// Batches and payments of one gateway in the live window.
+/// Batches and payments of one gateway in the window.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Load {
     pub(crate) batches: usize,
@@ -242,7 +242,7 @@ pub(crate) struct Certify {
     pub(crate) slots: Table<Slot, SlotState>,
     /// (gateway, number) → header digest, for live batches.
     pub(crate) numbers: BTreeMap<(ReplicaIndex, BatchNumber), Digest>,
-    /// What each gateway has in the live window.
+    /// What each gateway has in the window.
     pub(crate) load: BTreeMap<ReplicaIndex, Load>,
     /// Batches of closed committees, for some epochs.
     pub(crate) closed: BTreeMap<Digest, ClosedBatch>,

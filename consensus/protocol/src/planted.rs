@@ -100,8 +100,6 @@ pub enum Bug {
     DropLocksWithBatches,
     /// Limits: a certified batch enters the window even if that is full.
     TakeEveryCertifiedBatch,
-    /// Limits: a replica retires for an applied record that it has deleted in its newest deletion, or has signed again since.
-    RetireForDeletedRecord,
     /// Limits: a cut consumes credits of any amount.
     ConsumeBeyondSupply,
     /// Limits: a replica takes any credits for those that a cut names, if it holds as many.
@@ -126,6 +124,8 @@ pub enum Bug {
     SkipClosingHeader,
     /// A store signs for a key that had its seat before the store first ran with it.
     VoteFromAbsentState,
+    /// A replica retires for an applied record that went with its newest deletion, or that it has signed again since.
+    RetireForDeletedRecord,
 }
 
 impl Bug {
@@ -171,11 +171,10 @@ impl Bug {
     ];
 
     /// Those that seeds with small limits catch.
-    pub const LIMITS: [Bug; 6] = [
+    pub const LIMITS: [Bug; 5] = [
         Bug::KeepLockedBatches,
         Bug::DropLocksWithBatches,
         Bug::TakeEveryCertifiedBatch,
-        Bug::RetireForDeletedRecord,
         Bug::ConsumeBeyondSupply,
         Bug::CountCreditsOnly,
     ];

@@ -77,7 +77,7 @@ pub enum Column {
     /// position of the log in the newest such state; `held`, a replica's key → when this store first ran with that key.
     Kept = 24,
     /// (epoch big endian, header digest) → (gateway, number): batches forgotten with the cut of that epoch. (The highest
-    /// epoch, header digest) → the last such epoch: a batch can be taken back and forgotten again.
+    /// epoch, header digest) → the last such epoch: a batch can return as a guest and be forgotten again.
     Forgotten = 25,
     /// (shard level, shard index, closing epoch) big endian → hand-over. Never deleted.
     HandOver = 26,

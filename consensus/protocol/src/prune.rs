@@ -353,7 +353,7 @@ impl Pruner {
     }
 }
 
-/// Whether a batch has not been taken back since the note with this key. If it has, it leaves another note when it is forgotten once more.
+/// Whether a batch has not returned as a guest since the note with this key. If it has, it leaves another note when it is forgotten once more.
 fn is_last_note(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
     // In the order in which a batch moves, so that none is missed on its way.
     let last = || reader.get(Column::Forgotten, &archive::last_forgotten_key(digest));

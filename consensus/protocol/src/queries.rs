@@ -191,7 +191,7 @@ impl<L: Ledger> Replica<L> {
         live.or_else(|| self.parts.certify.index.unindexed_at(slot))
     }
 
-    /// Payments of the queue and of the live window. One pass through both, however many are asked for.
+    /// Payments of the queue and of the live batches. One pass through both, however many are asked for.
     #[must_use]
     pub fn find_payments(&self, ids: &BTreeSet<PaymentId>) -> BTreeMap<PaymentId, Found> {
         let mut found: BTreeMap<PaymentId, (Found, bool)> = BTreeMap::new();

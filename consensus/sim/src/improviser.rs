@@ -32,7 +32,7 @@ enum Move {
     Certify,
     /// Signs any payments of a batch as applied.
     Apply,
-    /// Sends messages of one kind again that it has heard, however long ago.
+    /// Sends one peer messages of one kind that it has heard, however long ago.
     Replay,
     /// Sends two payments of one slot.
     Contest,
@@ -51,9 +51,9 @@ pub struct Improviser {
     moves: Vec<Move>,
     /// Mean time between two moves, microseconds.
     pause_us: u64,
-    /// The chance that a peer gets a message, permille.
+    /// The chance that a peer gets a message at once, permille. Otherwise it is held back.
     reach: u64,
-    /// The kind of messages that it holds back, and for how long at most.
+    /// The kind of messages that it always holds back, and for how long at most it holds any.
     hoards: (&'static str, u64),
     hoard: Vec<Sent>,
     released_at: u64,
@@ -109,7 +109,7 @@ impl Improviser {
             reach: random.pick(&[600, 850, 1_000, 1_000]),
             hoards: (
                 random.pick(&["nothing", "certificate", "certificate", "applied"]),
-                random.pick(&[3, 10, 25]) * 1_000_000,
+                random.pick(&[1, 2, 3, 10, 25]) * 1_000_000,
             ),
             hoard: Vec::new(),
             released_at: 0,
@@ -166,15 +166,21 @@ impl Improviser {
     /// Makes one move, and returns what leaves now. `decided` is the newest cut that its replica has executed.
     pub fn act(&mut self, now: u64, decided: Epoch, random: &mut Random) -> Vec<Sent> {
         let mut sent = Vec::new();
+        let seats = (0..self.replicas).map(ReplicaIndex);
         let messages = match random.pick(&self.moves) {
-            Move::Replay => self.replay(random),
-            Move::Certify => self.certify(random).into_iter().flatten().map(Rc::new).collect(),
-            next => Vec::from_iter(self.sign(next, now, decided, random).map(Rc::new)),
+            Move::Replay => {
+                let receiver = ReplicaIndex(random.below(self.replicas.into()) as u8);
+                sent.extend(self.replay(random).into_iter().map(|message| (vec![receiver], message)));
+                Vec::new()
+            }
+            Move::Certify => self.certify(random).unwrap_or_default(),
+            next => Vec::from_iter(self.sign(next, now, decided, random)),
         };
-        for message in messages {
-            let receivers = (0..self.replicas).map(ReplicaIndex).filter(|_| random.chance(self.reach)).collect();
-            let is_held = message.kind() == self.hoards.0;
-            (if is_held { &mut self.hoard } else { &mut sent }).push((receivers, message));
+        for message in messages.into_iter().map(Rc::new) {
+            let reach = if message.kind() == self.hoards.0 { 0 } else { self.reach };
+            let (at_once, later) = seats.clone().partition(|_| random.chance(reach));
+            sent.push((at_once, message.clone()));
+            self.hoard.push((later, message));
         }
         if now >= self.released_at + self.hoards.1 {
             self.released_at = now;
@@ -187,7 +193,7 @@ impl Improviser {
     fn replay(&self, random: &mut Random) -> Vec<Rc<Message>> {
         let other = self.heard.keys().nth(random.index(self.heard.len())).filter(|_| random.chance(300));
         let Some(heard) = self.heard.get(other.unwrap_or(&self.favourite)) else { return Vec::new() };
-        let stretch = heard.iter().skip(random.index(heard.len())).take(random.pick(&[1, 8, 48]));
+        let stretch = heard.iter().skip(random.index(heard.len())).take(random.pick(&[1, 16, 256]));
         if random.chance(800) {
             return stretch.cloned().collect();
         }

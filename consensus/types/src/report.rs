@@ -117,7 +117,7 @@ impl Report {
         (MAX_PROPOSED_BYTES - VALUE_BYTES).checked_div(parts).unwrap_or(0)
     }
 
-    /// Most batches that a report has room for in such a committee: [`MAX_REPORT_BATCHES`] up to 14 members, and 1,085 with 27.
+    /// Most batches that a report has room for in such a committee: [`MAX_REPORT_BATCHES`] up to 13 members, and 1,085 with 27.
     #[must_use]
     pub fn batches_max(quorum: usize) -> usize {
         (Report::bytes_max(quorum) / BATCH_BYTES).min(MAX_REPORT_BATCHES)

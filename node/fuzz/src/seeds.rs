@@ -22,6 +22,7 @@ use smt_sim::shape::Shape;
 use smt_sim::store::Store;
 use smt_store::{Column, Durability, Store as Database, StoreContext, WriteSet};
 use smt_types::batch::BatchPath;
+use smt_types::credit::ChainPart;
 use smt_types::crypto::Field;
 use smt_types::evidence::{Evidence, SignedBatchHeader};
 use smt_types::hierarchy::global_root;
@@ -245,6 +246,16 @@ fn messages() -> Vec<Message> {
     let place = second.header.shard.index() * 3 + u32::from(second.header.gateway.0);
     second.signature = StandIn::new(u64::from(place)).sign(&second.header.digest());
     messages.push(Message::Evidence(Box::new(Evidence::Batches(Box::new([first, second])))));
+    // The chain that a cut names, which a replica asks its peers for only if it holds other credits.
+    let chain = messages.iter().find_map(|message| match message {
+        Message::Credits(bundle) => {
+            Some(ChainPart { source: bundle.header.header.shard, first: bundle.first, credits: bundle.credits.clone() })
+        }
+        _ => None,
+    });
+    let chain = chain.unwrap();
+    messages.push(Message::Ask(message::Ask::Chain { source: chain.source, first: chain.first, count: 1 }));
+    messages.push(Message::Chain(Box::new(chain)));
     messages
 }
 

@@ -31,7 +31,11 @@ impl World {
 
     fn prune_at(&mut self, node: usize, needed: &BTreeMap<ShardAddress, Epoch>, retained: u64) {
         let slices = self.pruning.pick(&[1, 3, usize::MAX]);
-        let Node { id, store, pruner, .. } = &mut self.nodes[node];
+        let Node { id, store, pruner, waiting, .. } = &mut self.nodes[node];
+        if !waiting.is_empty() {
+            // A message that waits for the disk may repeat an old record, which the watch would then miss in the store.
+            return;
+        }
         let old = |shard: ShardAddress| {
             let needed = needed.get(&shard).map_or(0, |epoch| epoch.0.saturating_sub(MARGIN));
             Epoch(needed.saturating_sub(retained))

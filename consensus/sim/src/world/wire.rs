@@ -133,7 +133,8 @@ impl World {
             let to = self.index_of(gateway);
             if let Some(improviser) = &mut self.nodes[to].improviser {
                 improviser.learn(&payment);
-                if self.clients[client].is_wild {
+                // Its replica would get the payment certified at once, which leaves nothing to improvise with.
+                if self.clients[client].is_wild || self.random.chance(500) {
                     continue;
                 }
             }

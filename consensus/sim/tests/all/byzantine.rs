@@ -159,7 +159,7 @@ fn reports_list_slots_of_accounts_alone() {
         };
         let rivals = [5, 6].map(|amount| pay(&payer, 0, payee.address, amount));
         for (number, rival) in (0..).zip(rivals) {
-            let batch = batch_of(&lab, number, vec![rival]);
+            let batch = forge::batch(&lab, 0, number, vec![rival]);
             lab.hand(0, 1, Message::Batch(Box::new(batch), None));
         }
         lab.pass(1_100_000);
@@ -278,7 +278,7 @@ fn one_payer_keeps_nobody_out_of_reports() {
 fn a_batch_with_two_payments_at_one_slot_is_ignored() {
     let (mut lab, payer, payee) = Lab::triad();
     for (number, amounts) in [(0, [5, 6]), (1, [5, 5])] {
-        let batch = batch_of(&lab, number, amounts.map(|amount| pay(&payer, 0, payee.address, amount)).to_vec());
+        let batch = forge::batch(&lab, 0, number, amounts.map(|amount| pay(&payer, 0, payee.address, amount)).to_vec());
         lab.hand(0, 1, Message::Batch(Box::new(batch), None));
         assert!(lab.mail.is_empty() && lab.replica(1).live() == (0, 0));
     }

@@ -2,6 +2,7 @@
 //!
 //! In shards of three, seat 2 is replaced. Cut 1 announces that and replica 1 proposes it; cut 2 closes and replica 0 proposes it.
 
+use smt_consensus::archive;
 use smt_sim::closing::{Scene, Trial};
 use smt_sim::forge;
 use smt_sim::keys::StandIn;

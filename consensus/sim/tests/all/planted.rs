@@ -64,10 +64,15 @@ fn seeds(bug: Bug, end: u64) -> impl Iterator<Item = u64> {
         Bug::JoinUncheckedStamp => 3,
         Bug::NegativeIntermediates => 4,
         Bug::IgnoreLock => 5,
+        Bug::ConsumeBeyondSupply => 10,
         Bug::IgnorePrepared | Bug::MovingClockLimit => 17,
+        Bug::CountCreditsOnly => 28,
         Bug::PrepareWithoutProof => 35,
+        Bug::KeepLockedBatches => 57,
         Bug::FirstQuorumDecides => 60,
         Bug::AskOneOnly => 87,
+        Bug::DropLocksWithBatches => 167,
+        Bug::TakeEveryCertifiedBatch => 170,
         Bug::LongBackOff => 179,
         Bug::StormOfCuts => 398,
         _ => 0,
@@ -162,6 +167,33 @@ fn seeds_catch_every_planted_bug_of_progress() {
         });
         plant(None);
         let Some((seed, name, what)) = caught else { panic!("{bug:?} is not caught") };
+        println!("{bug:?}: {}: {name}: {what}", options.command(seed));
+        let control = simulate(seed, options).verdict;
+        assert!(!matches!(control, Verdict::Failed(..)), "without {bug:?}: {control:?}");
+    }
+}
+
+#[test]
+fn seeds_with_small_limits_catch_every_planted_bug_of_limits() {
+    if are_left_out() {
+        return;
+    }
+    let options = Options { small: true, ..Options::default() };
+    for bug in Bug::LIMITS {
+        let invariant = match bug {
+            Bug::KeepLockedBatches => "28 ",
+            Bug::DropLocksWithBatches => "1 ",
+            Bug::TakeEveryCertifiedBatch => "29 ",
+            Bug::ConsumeBeyondSupply => "30 ",
+            _ => "2 ",
+        };
+        plant(Some(bug));
+        let caught = seeds(bug, 400).find_map(|seed| match simulate(seed, options).verdict {
+            Verdict::Failed(name, what) if name.starts_with(invariant) => Some((seed, name, what)),
+            _ => None,
+        });
+        plant(None);
+        let Some((seed, name, what)) = caught else { panic!("{bug:?} is not caught by invariant {invariant}") };
         println!("{bug:?}: {}: {name}: {what}", options.command(seed));
         let control = simulate(seed, options).verdict;
         assert!(!matches!(control, Verdict::Failed(..)), "without {bug:?}: {control:?}");

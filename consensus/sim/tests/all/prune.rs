@@ -1,5 +1,6 @@
 //! Old epochs are deleted: all of them, at any moment, and without harm to who goes on.
 
+use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_consensus::ports::Column;
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::replica::Voting;
@@ -156,7 +157,7 @@ fn a_crash_between_any_two_slices_changes_nothing_in_the_end() {
 }
 
 #[test]
-fn what_was_deleted_is_not_taken_for_lost_and_what_is_lost_is() {
+fn what_was_deleted_is_not_taken_for_lost() {
     let (mut lab, _) = aged();
     let (me, old) = (ReplicaIndex(0), lab.places[0].store.clone());
     let horizon = horizon(&lab, 0);
@@ -207,13 +208,31 @@ fn what_was_deleted_is_not_taken_for_lost_and_what_is_lost_is() {
     for node in 0..3 {
         assert_eq!(lab.replica(node).ledger().cut_seq(&a.address), Seq(3));
     }
+}
 
-    // A record names the second epoch after a cut if the next cut is late. Its batch may be forgotten meanwhile, and go with the earlier cut.
+/// Whether a replica that has just deleted old epochs retires when a peer shows it an applied record of its own that it does not have. The
+/// record names the epoch `after` epochs after the first one that is kept.
+fn retires_for_a_missing_record(after: u64) -> bool {
+    let (mut lab, _) = aged();
+    let horizon = horizon(&lab, 0);
+    prune(&mut lab.places[0].store, &horizon, usize::MAX);
     let committee = lab.shape.network.committee(lab.places[0].id.shard).unwrap().digest();
-    for (after, is_lost) in [(1, false), (2, true)] {
-        let missing = forge::applied(0, committee, Digest([9; 32]), Bitmap::from_fn(1, |_| true), Epoch(horizon.epoch.0 + after));
-        lab.hand(1, 0, Message::Applied(Box::new(missing)));
-        assert_eq!(matches!(lab.replica(0).voting(), Voting::No(_)), is_lost, "{after} epochs after the horizon");
+    let (bits, open_epoch) = (Bitmap::from_fn(1, |_| true), Epoch(horizon.epoch.0 + after));
+    lab.hand(1, 0, Message::Applied(Box::new(forge::applied(0, committee, Digest([9; 32]), bits, open_epoch))));
+    matches!(lab.replica(0).voting(), Voting::No(_))
+}
+
+/// While a cut is late, a record names the second epoch after the newest cut. Its batch may be forgotten meanwhile, and is then deleted
+/// together with that cut.
+#[test]
+fn a_replayed_record_retires_a_replica_only_if_it_cannot_have_been_deleted() {
+    assert!(!retires_for_a_missing_record(1));
+    assert!(retires_for_a_missing_record(2));
+    if ARE_BUILT_IN {
+        plant(Some(Bug::RetireForDeletedRecord));
+        let is_caught = retires_for_a_missing_record(1);
+        plant(None);
+        assert!(is_caught, "the planted bug changes nothing");
     }
 }
 
