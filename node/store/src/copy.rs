@@ -2,6 +2,7 @@
 //! creates filled stores in `store.part/`, so that a store is complete or does not exist.
 
 use crate::{Store, StoreContext, StoreError, files};
+use rocksdb::DB;
 use rocksdb::checkpoint::Checkpoint;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::path::{Path, PathBuf};
@@ -72,6 +73,8 @@ impl Store {
         files::create(&dir, identity, |db_dir| {
             Checkpoint::new(&self.db)
                 .and_then(|checkpoint| checkpoint.create_checkpoint(db_dir))
+                // A checkpoint may have no log, and a store without one counts as damaged. Opening it makes one.
+                .and_then(|()| DB::open(&context.options(false), db_dir).map(drop))
                 .map_err(|source| StoreError::database(&dir, "copy the database", source))
         })?;
         Store::open(&dir, context, identity)

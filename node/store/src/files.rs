@@ -128,7 +128,11 @@ pub(super) fn read_version(dir: &Path) -> Result<Option<(String, Header)>, Store
             .take(HEADER_BYTES_MAX)
             .read_to_end(&mut bytes)
             .map_err(|source| StoreError::io("read", &path, source))?,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Err(corrupt("missing")),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            return Err(corrupt(
+                "missing; if this folder is a mount point, mount the volume at the state directory instead",
+            ));
+        }
         Err(source) => return Err(StoreError::io("open", &path, source)),
     };
     let text = std::str::from_utf8(&bytes).map_err(|_| corrupt("not text"))?;

@@ -25,7 +25,7 @@
 //! mark after the first damage covers data at or after the damage, synced data is lost, and the store refuses to open.
 //!
 //! One case cannot be detected: damage to the last synced group with nothing intact after it looks like an interrupted
-//! write. The protocol covers it: a starting replica asks its peers for the newest records that it has signed.
+//! write, and so does a log that has been cut short. The protocol covers it: a starting replica asks its peers for the newest records that it has signed.
 //!
 //! **Creation** happens in `store.new/`, which is synced and renamed, so a crash leaves no store or a complete one. An
 //! existing store is never created again: a missing file in it is damage, not an empty ledger.

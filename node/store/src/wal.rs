@@ -126,7 +126,14 @@ pub(super) fn judge(dir: &Path, db_dir: &Path, store: &[u8; 16]) -> Result<Optio
     };
     let tables = manifest_end(db_dir)?;
     let mut replay = Replay { tables: tables.as_ref().map_or(0, |(_, tables)| *tables), ..Replay::default() };
-    for path in log_files(db_dir)? {
+    let logs = log_files(db_dir)?;
+    if logs.is_empty() {
+        // RocksDB always keeps one log, but would start without it, and so without the newest votes.
+        let detail =
+            format!("{}/*.log: missing; these files hold the newest data, and must not be deleted", db_dir.display());
+        return Err(corrupt("check the write-ahead log", detail));
+    }
+    for path in logs {
         let bytes = fs::read(&path).map_err(|source| StoreError::io("read", &path, source))?;
         replay.file(&path, bytes.len(), &findings(&bytes, store));
     }

@@ -500,7 +500,7 @@ fn corrupted_store() {
                 Err((1, text)) if text.contains("is damaged") && text.contains(&format!("delete {named} ")) => {}
                 // A log that ends early is what a power cut leaves: no damage to be seen. Peers say which records this replica
                 // has signed before it votes again, and it catches up.
-                Ok(()) if name == "db/*.log" && !matches!(damage, Damage::Flip) => kept.check(),
+                Ok(()) if name == "db/*.log" && matches!(damage, Damage::Truncate | Damage::Empty) => kept.check(),
                 other => faults.push(format!("{damage:?} {name}: {other:?}")),
             }
             fs::remove_dir_all(&store).unwrap();

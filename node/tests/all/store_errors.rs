@@ -241,7 +241,7 @@ fn a_damaged_version_file_is_corrupt() {
 fn a_missing_file_is_corrupt_and_nothing_is_created_in_its_place() {
     let home = tempfile::tempdir().unwrap();
     filled(home.path());
-    for name in ["CURRENT", "MANIFEST", ".sst"] {
+    for name in ["CURRENT", "MANIFEST", ".sst", ".log"] {
         let copied = tempfile::tempdir().unwrap();
         copy(home.path(), copied.path());
         let path = files(copied.path(), name).pop().unwrap();
