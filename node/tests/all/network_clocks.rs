@@ -1,6 +1,6 @@
 //! Clocks that are an hour ahead, and are corrected while the nodes run.
 
-use crate::support::join::{Home, Network, SEED};
+use crate::support::join::{Home, Network, SEED, pay};
 use crate::support::net::{Caller, Endpoint, LONG, Process, Rng, eventually, turn};
 use crate::support::preload;
 use crate::support::socket::Socket;
@@ -28,6 +28,30 @@ fn wait_time_ahead(endpoint: &Endpoint) {
             other => Err(format!("{other:?}")),
         }
     });
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn forwarded_payments_pass_over_a_replica_whose_clock_is_wrong() {
+    let _turn = turn();
+    let home = Home::new("3", SEED);
+    let nodes = home.nodes();
+    // A node forwards to the replica with its own index first.
+    let (wrong, forwarder) = (nodes[0], nodes[3]);
+    let (library, switch) = (preload::compile("wrongclock"), home.path("clock is wrong"));
+    let network = Network::start_with(&home, |node, command| {
+        if node == wrong {
+            ahead_while(command, &library, &switch);
+        }
+    });
+    network.wait_meshed();
+    let net = network.net();
+    let (payer, payee) = (net.person(wrong.shard, 0), net.person(wrong.shard, 1));
+    fs::write(&switch, "").unwrap();
+    network.running[&wrong].process.wait_error("so the replica signs nothing");
+    for seq in 0..3 {
+        pay(&net, forwarder, payer, seq, payee);
+    }
 }
 
 #[test]

@@ -170,7 +170,11 @@ impl Local {
         Ok(())
     }
 
-    /// Submits payments of this shard that another replica has forwarded.
+    /// Submits payments of this shard that another node has forwarded.
+    ///
+    /// # Errors
+    /// [`ErrorKind::ShardUnavailable`] if this replica takes no payments, for example because its clock is wrong. The whole request fails
+    /// then, so that the sender tries the next replica.
     pub(crate) async fn submit_transactions(
         &self,
         params: schema::SubmitTransactions,
@@ -179,7 +183,12 @@ impl Local {
         let (wait, patience) = (params.wait_for(), params.timeout());
         let read: Vec<_> = params.payments.iter().map(smt_api::convert::signed_payment).collect();
         let good = read.iter().flatten().cloned().map(Submission::from).collect();
-        let mut outcomes = self.submit_here(good, wait, patience).await.into_iter();
+        let outcomes = self.submit_here(good, wait, patience).await;
+        let is_not_taken = |error: &&RpcError| error.kind == ErrorKind::ShardUnavailable && error.stage.is_none();
+        if let Some(error) = outcomes.iter().filter_map(|outcome| outcome.as_ref().err()).find(is_not_taken) {
+            return Err(error.clone());
+        }
+        let mut outcomes = outcomes.into_iter();
         let none = || Err(RpcError::new(ErrorKind::Internal, "internal error: the payment has no result"));
         let each = read.into_iter().map(|read| read.and_then(|_| outcomes.next().unwrap_or_else(none)));
         Ok(schema::SubmittedAll { outcomes: each.map(Into::into).collect() })
