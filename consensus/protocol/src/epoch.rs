@@ -31,12 +31,14 @@ use crate::effect::{Event, Ignored};
 use crate::fetch::Missing;
 use crate::index::Owed;
 use crate::links::{Named, is_source};
+use crate::order::Wanted;
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
 use crate::timeouts::Wait;
 use smt_types::cut::{CutVote, Decision, Phase, Proposal};
 use smt_types::evidence::SignedHeader;
 use smt_types::header::LinkChanges;
+use smt_types::hierarchy::is_ahead;
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::report::{BatchBits, Report};
 use smt_types::{
@@ -289,6 +291,13 @@ impl EpochState {
         all.into_iter()
     }
 
+    /// What the cut under way needs of the log.
+    pub(crate) fn wanted_entries(&self, cx: &Cx<'_>) -> Wanted {
+        let last = self.named_entries(cx).map(|point| point.position).max().unwrap_or(0);
+        let has_tried_all = usize::try_from(self.keeper.view().0).is_ok_and(|view| view >= cx.id.committee.size());
+        Wanted { last, at_any_time: has_tried_all && cx.id.is_pair_enough() }
+    }
+
     /// Whether the cut under way names a batch, by its [key](BatchBits::key).
     pub(crate) fn need_for(&self, id: &Identity, key: (ReplicaIndex, BatchNumber, Digest)) -> Need {
         let (value, reports) = self.under_way(id);
@@ -428,9 +437,14 @@ impl EpochState {
     }
 }
 
+/// The longest epoch of a shard whose time is ahead, microseconds.
+const AHEAD_EPOCH_US: u64 = 1_000_000;
+
 /// Epochs start together: at multiples of their length on the wall clock. The clock only paces them; their numbers are consecutive.
 pub(crate) fn schedule(cx: &mut Cx<'_>) {
-    let length = cx.id.params.epoch_us.max(1);
+    // While the shard's time is ahead, only cuts advance it, and the budget holds no more than a second.
+    let longest = if is_ahead(cx.clocks.cut_us(), cx.now) { AHEAD_EPOCH_US } else { u64::MAX };
+    let length = cx.id.params.epoch_us.clamp(1, longest);
     let next = cx.now.checked_div(length).unwrap_or(0).saturating_add(1).saturating_mul(length);
     cx.arm(next.saturating_sub(cx.now), Timer::Epoch);
 }

@@ -319,8 +319,8 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Message
         Message::Operations(operations) => return order.on_operations(cx, from, operations.into_inner()),
         // The cut may wait for an entry.
         Message::Entry(entry, vote) => {
-            let named = parts.epoch.named_entries(cx).map(|point| point.position).max().unwrap_or(0);
-            order.on_entry(cx, from, *entry, vote.map(|vote| *vote), named);
+            let wanted = parts.epoch.wanted_entries(cx);
+            order.on_entry(cx, from, *entry, vote.map(|vote| *vote), wanted);
             parts.epoch.waits_for_log()
         }
         Message::LogVote(vote) => return order.on_vote(cx, *vote),

@@ -84,6 +84,8 @@ pub struct Lab {
     pub cut_slice: usize,
     /// Its [`Params::backlog_bytes`], likewise.
     pub backlog_bytes: usize,
+    /// Its [`Params::epoch_us`], likewise.
+    pub epoch_us: u64,
     /// Its [`Params::hold_max`], likewise.
     pub hold_max: usize,
     /// Its [`Params::answer_wait_us`], likewise. With 0, each call gets a batch or an entry of its own, as crafted schedules need.
@@ -119,6 +121,7 @@ impl Lab {
             broken: None,
             cut_slice: Params::default().cut_slice,
             backlog_bytes: Params::default().backlog_bytes,
+            epoch_us: Params::default().epoch_us,
             hold_max: Params::default().hold_max,
             answer_wait_us: 0,
             gossips: true,
@@ -206,6 +209,7 @@ impl Lab {
             cut_slice: self.cut_slice,
             backlog_bytes: self.backlog_bytes,
             hold_max: self.hold_max,
+            epoch_us: self.epoch_us,
             answer_wait_us: self.answer_wait_us,
         }
     }
@@ -247,7 +251,8 @@ impl Lab {
     pub fn start(&mut self, node: usize) {
         self.note(node, b"start");
         let Lab { cut_slice, backlog_bytes, hold_max, answer_wait_us, .. } = *self;
-        let params = Params { answer_wait_us, cut_slice, backlog_bytes, hold_max, ..Params::default() };
+        let params =
+            Params { answer_wait_us, cut_slice, backlog_bytes, hold_max, epoch_us: self.epoch_us, ..Params::default() };
         let at = &mut self.places[node];
         let now = self.now.saturating_add_signed(at.ahead_us);
         at.replica = Some(at.machine.start(&self.shape, &at.store, params, now).unwrap());

@@ -506,8 +506,13 @@ impl World {
                     self.keeps_pace()?;
                     self.prune();
                     if let Some(idle_at) = self.idle_at {
-                        if self.is_drained(idle_at)? {
-                            return self.finish();
+                        // A lock that wakes late may still pay an object, and set its program going.
+                        match (self.is_drained(idle_at)?, self.open_tasks()) {
+                            (true, None) => return self.finish(),
+                            (true, Some(what)) if self.now > idle_at + 4 * PROGRESS_US => {
+                                return Err(("progress", what));
+                            }
+                            _ => {}
                         }
                     } else if self.calm {
                         let open = self.open();

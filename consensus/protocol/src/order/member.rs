@@ -146,9 +146,15 @@ impl Order {
         is_held
     }
 
-    /// An entry from the sequencer, or from somebody who was asked. `first`: the sequencer's own vote. `named`: the last position that the cut
-    /// under way needs.
-    pub(crate) fn on_entry(&mut self, cx: &mut Cx<'_>, from: NodeId, entry: Entry, first: Option<LogVote>, named: u64) {
+    /// An entry from the sequencer, or from somebody who was asked. `first`: the sequencer's own vote.
+    pub(crate) fn on_entry(
+        &mut self,
+        cx: &mut Cx<'_>,
+        from: NodeId,
+        entry: Entry,
+        first: Option<LogVote>,
+        wanted: super::Wanted,
+    ) {
         let header = &entry.signed.header;
         let point = Link::of(header).point;
         if self.log.holds(point) || point.position <= self.log.cut().end.position {
@@ -167,14 +173,15 @@ impl Order {
             }
             // What a quorum has voted for is needed, whatever its stamp says.
             let fixed = self.log.fixed().map_or(0, |fixed| fixed.point.position);
-            let is_needed = point.position <= self.log.last_final().position.max(fixed);
+            let is_needed = point.position <= self.log.last_final().position.max(fixed)
+                || (wanted.at_any_time && point.position <= wanted.last);
             let stamp = Stamp::new(header.lamport, header.dense);
             if !is_needed && cx.clocks.check(cx.now, Limit::Vote, stamp).is_none() {
                 cx.ignore(Ignored::ClockAhead);
                 return;
             }
             cx.clocks.merge_within(cx.now, Limit::Merge, stamp);
-            if (point.position > named && self.is_full(cx)) || !self.hold(cx, &entry) {
+            if (point.position > wanted.last && self.is_full(cx)) || !self.hold(cx, &entry) {
                 cx.ignore(if is_open { Ignored::Full } else { Ignored::Decided });
                 return;
             }

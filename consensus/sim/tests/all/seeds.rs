@@ -95,4 +95,6 @@ fn seeds_that_failed_once_pass() {
     // Votes that a crash kept from leaving, behind certificates that a report spoke for: the watch did not count them.
     let nine_shards = Options { level: Some(2), ..options };
     assert_eq!(simulate(2334, nine_shards).verdict, Verdict::Passed);
+    // The two survivors of a triad needed an entry that was made while the clocks were ahead.
+    assert_eq!(simulate(1862, Options { small: true, ..Options::default() }).verdict, Verdict::Passed);
 }

@@ -134,6 +134,38 @@ fn neither_calls_nor_money_wait_for_a_time_that_was_wrong() {
 }
 
 /// The liar reports for the next cut as soon as it sees a proposal, so the others keep that report until its epoch begins.
+/// Replicas 0 and 1 make an entry final while their clocks are an hour ahead, and no cut has that time. Then the clocks are corrected, and
+/// replica 1 dies. So replica 2 can cut only with the sequencer's report, which names that entry.
+#[test]
+fn an_entry_from_the_future_does_not_stop_the_two_survivors_of_a_triad() {
+    let mut lab = Lab::new(0);
+    restart_with(&mut lab, [0, 1], DAY_US / 24);
+    let is_heard = |mail: &Mail| mail.to != 2 && mail.message.kind() != "report";
+    lab.live(500_000, is_heard);
+    let signed = call(&lab, 0, 0);
+    lab.operate(0, 1, &expiring(signed.clone(), signed.operation.expires_us + 3_600 * SECOND));
+    lab.live(200_000, is_heard);
+    assert!(is_answered(&lab, 1) && epoch(&lab, 0) == 0, "{:?}", lab.done);
+    lab.lose(|_| true);
+    restart_with(&mut lab, [0, 1], 0);
+    lab.stop(1);
+    lab.live(25 * SECOND, |_| true);
+    assert!(epoch(&lab, 2) > 3 && ahead_s(&lab) > 3_000, "epoch {}, {} s ahead", epoch(&lab, 2), ahead_s(&lab));
+}
+
+#[test]
+fn a_shard_with_long_epochs_cuts_every_second_while_its_time_is_ahead() {
+    let mut lab = Lab::new(0);
+    lab.epoch_us = 10 * SECOND;
+    restart_with(&mut lab, 0..3, DAY_US / 24);
+    lab.live(11 * SECOND, |_| true);
+    restart_with(&mut lab, 0..3, 0);
+    let (first, time_us) = (epoch(&lab, 0), lab.replica(0).cut_time_us());
+    lab.live(10 * SECOND, |_| true);
+    let passed_us = lab.replica(0).cut_time_us() - time_us;
+    assert!(epoch(&lab, 0) >= first + 8 && (4 * SECOND..6 * SECOND).contains(&passed_us), "{passed_us} µs");
+}
+
 #[test]
 fn an_early_report_moves_no_clock() {
     const LIAR: usize = 8;
