@@ -183,12 +183,15 @@ impl DevCommand {
             network = DevNetwork::start(options, state) => network?,
             () = interrupts.next() => return Ok(ExitCode::from(130)),
         };
-        tokio::select! {
-            ready = network.wait_ready(READY.max(Duration::from_secs(network.endpoints().len() as u64))) => ready?,
-            () = interrupts.next() => {
-                process::end(network.stop(), &mut interrupts).await;
-                return Ok(ExitCode::SUCCESS);
-            }
+        let patience = READY.max(Duration::from_secs(network.endpoints().len() as u64));
+        let ended = tokio::select! {
+            ready = network.wait_ready(patience) => ready.err().map(Err),
+            () = interrupts.next() => Some(Ok(ExitCode::SUCCESS)),
+        };
+        if let Some(ended) = ended {
+            // The stores have to be closed before the process ends, also after an error.
+            process::end(network.stop(), &mut interrupts).await;
+            return Ok(ended?);
         }
         let endpoint = network.endpoints().first().map(|(_, addr)| url(*addr)).context("no replica has started")?;
         let mut proofs = Proofs::start(&network, settings, &endpoint);

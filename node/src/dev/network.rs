@@ -103,6 +103,9 @@ pub enum DevError {
     /// The network did not become ready.
     #[error("the network is not ready after {0:?}: {1}")]
     NotReady(Duration, String),
+    /// Too few replicas of a shard may vote.
+    #[error("a shard has no quorum any more: {0}")]
+    NoQuorum(String),
 }
 
 /// A replica, running or stopped. Its addresses stay the same.
@@ -296,12 +299,12 @@ impl DevNetwork {
     /// votes. Then waits for the cuts after which replicas answer reads.
     ///
     /// # Errors
-    /// [`DevError::NotReady`] after `patience`, or at once if too few replicas of a shard may vote.
+    /// [`DevError::NotReady`] after `patience`, or [`DevError::NoQuorum`] at once if too few replicas of a shard may vote.
     pub async fn wait_ready(&self, patience: Duration) -> Result<(), DevError> {
         let deadline = after(patience);
         loop {
             if let Some(reason) = self.hopeless() {
-                return Err(DevError::NotReady(patience, reason));
+                return Err(DevError::NoQuorum(reason));
             }
             let waiting = self.members.iter().find_map(|(node, member)| {
                 let running = member.running.as_ref()?;
