@@ -401,7 +401,7 @@ impl Core {
         if is_worse && let Some(text) = now.difference() {
             let node = self.replica.me();
             let effect = if now.is_wrong() && !node.is_follower() { ", so the replica signs nothing" } else { "" };
-            warn!(%node, "{text}{effect}; correct the system clock, and the node will follow it");
+            warn!(%node, "{text}{effect}; compare the system clock with NTP, because the peers may be the ones that are wrong");
         }
     }
 

@@ -192,7 +192,11 @@ impl Approve {
 fn request(genesis_file: &Path, node: NodeId, out: &Path) -> anyhow::Result<()> {
     let (network, genesis_hash) = network_of(&read_genesis(genesis_file)?)?;
     let has_seat = network.committee(node.shard).is_some_and(|committee| committee.has(node.replica));
-    ensure!(has_seat, "the network of {} has no seat {node}", genesis_file.display());
+    ensure!(
+        has_seat,
+        "the network of {} has no seat {node}; a seat is a shard and an index, such as 0-2, or root-2 if there is only one shard",
+        genesis_file.display()
+    );
     let file = out.with_extension("request");
     ensure!(file != out, "--out names the secret key file; the request is written beside it");
     for path in [out, &file] {
@@ -206,7 +210,7 @@ fn request(genesis_file: &Path, node: NodeId, out: &Path) -> anyhow::Result<()> 
     request.create(&file)?;
     print(&format!(
         "fingerprint {}\n{} has the secret keys for seat {node}. Run a node with them: --keys, or --next-keys beside the old ones.\n\
-         {} is public. Send it to the shard's other operators, and tell them the fingerprint on another way.",
+         {} is public. Send it to the shard's other operators, and tell them the fingerprint over a separate channel.",
         request.fingerprint(),
         out.display(),
         file.display()

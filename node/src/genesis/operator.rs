@@ -53,7 +53,7 @@ impl OperatorCommand {
         }
         publish(&public, operator.to_toml().as_bytes())?;
         print(&format!(
-            "{text}public      {}\n\nSend the public file to the coordinator. Tell the other operators its fingerprint over a separate channel.\n",
+            "{text}public      {}\n\nSend the public file to the other operators, and tell them its fingerprint over a separate channel.\n",
             public.display()
         ))
     }

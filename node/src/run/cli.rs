@@ -398,7 +398,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     ensure!(
         is_first_start || node.is_follower() || is_successor || Store::exists(&state),
         "there is no store in {dir}, and replica {node} must not forget what it has signed. If it has run before, mount its volume or \
-         correct --state. If its store is lost, give the seat new keys with `smt-node seat request`. Only if these keys have never \
+         correct --state. If its store is lost, give the seat new keys with `smt-node seat request` (see \"A lost disk\" in the book). Only if these keys have never \
          run, permit their first start with `smt-node init --first-start --state {dir}`",
         dir = std::path::absolute(&state).unwrap_or_else(|_| state.clone()).display()
     );

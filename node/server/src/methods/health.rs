@@ -85,7 +85,9 @@ impl Signs {
         note(Readiness::Ready, status.seat.clone());
         let seconds = (self.time_ahead_us > MAX_DRIFT_US).then_some(self.time_ahead_us / 1_000_000);
         let why = |seconds: u64| {
-            format!("the shard's time is {seconds} s ahead, so it runs at half speed until the clocks catch up")
+            format!(
+                "the shard's time is {seconds} s ahead, and advances at half speed until the clocks catch up; payments and calls go on"
+            )
         };
         note(Readiness::Ready, seconds.map(why));
         let free = self.disk_free_bytes.filter(|free| *free < DISK_FREE_BYTES_MIN && status.paused.is_none());
