@@ -404,13 +404,21 @@ fn keys_that_got_their_seat_later_vote_only_from_the_store_that_waited_for_it() 
     site.kill("new");
     std::thread::sleep(std::time::Duration::from_micros(smt_types::clock::MAX_DRIFT_US + 2_000_000));
 
-    // The follower's store is older than the seat, but it has not run with these keys.
-    for machine in ["unmounted", "follower"] {
-        site.run(machine, "smt-node run --genesis genesis.bin --keys new.key --state $state --bootnode $bootnode");
+    // With an empty directory it has the identity that its peers know as a replica's, and they do not let it in as a follower.
+    site.run("unmounted", "smt-node run --genesis genesis.bin --keys new.key --state $state --bootnode $bootnode");
+    site.machines["root-0"].process.wait_error("does not prove to have its consensus key");
+    let reports = |site: &Site, machine: &str, words: &str| {
         let endpoint = Endpoint::new(node(ShardAddress::ROOT, 2), site.machines[machine].rpc.clone());
-        endpoint.wait_until("does not vote", |info| {
-            info.readiness_reasons.iter().any(|reason| reason.contains("had the seat before"))
-        });
+        endpoint.wait_until(words, |info| info.readiness_reasons.iter().any(|reason| reason.contains(words)));
+    };
+    reports(&site, "unmounted", "start it with the state directory in which it waited");
+    site.kill("unmounted");
+
+    // These two have identities of their own. The follower's store is older than the seat, but it has not run with these keys.
+    site.at("fresh", "smt-node init --state $state");
+    for machine in ["fresh", "follower"] {
+        site.run(machine, "smt-node run --genesis genesis.bin --keys new.key --state $state --bootnode $bootnode");
+        reports(&site, machine, "had the seat before");
         site.kill(machine);
     }
     site.run_own("new");

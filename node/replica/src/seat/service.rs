@@ -161,7 +161,11 @@ impl SeatService {
         } else if has_served {
             format!("key {print} has lost seat {node} and never votes again; destroy it and its copies")
         } else {
-            format!("key {print} waits for seat {node}: the other operators approve it with `smt-node seat approve`")
+            // Peers refuse a node that has a replica's identity and does not know of its seat, so it may never learn of that.
+            format!(
+                "key {print} waits for seat {node}: the other operators approve it with `smt-node seat approve`. If the key has got \
+                 the seat already, start it with the state directory in which it waited"
+            )
         };
         self.handle.with_status(|status| status.seat = Some(note));
         if has_served {
