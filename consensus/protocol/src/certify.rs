@@ -36,6 +36,9 @@ use smt_types::vote::{Applied, Certificate, Vote, VotePart};
 use smt_types::{Address, BatchNumber, Bitmap, Digest, Epoch, PaymentId, ReplicaIndex, SignedPayment, Slot};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+/// How often the wait doubles before a payment that has missed its quorum is batched again.
+const RETRY_DOUBLINGS: u32 = 6;
+
 /// Where a payment is: (header digest, index).
 pub(crate) type Position = (Digest, u16);
 

@@ -31,7 +31,6 @@ use crate::effect::{Event, Ignored};
 use crate::fetch::Missing;
 use crate::index::Owed;
 use crate::links::{Named, is_source};
-use crate::order::Wanted;
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
 use crate::timeouts::Wait;
@@ -435,6 +434,16 @@ impl EpochState {
             self.begin_view(cx);
         }
     }
+}
+
+/// The entries that the cut under way names.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Wanted {
+    /// The last position among them.
+    pub(crate) last: u64,
+    /// Whether they are taken however far ahead their stamps are. A triad's sequencer reports entries that may be final at a replica that is
+    /// down, and its clock may have been wrong when it made them. If no proposer has managed a cut without that report, they have to count.
+    pub(crate) at_any_time: bool,
 }
 
 /// The longest epoch of a shard whose time is ahead, microseconds.

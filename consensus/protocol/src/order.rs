@@ -66,16 +66,6 @@ struct Pace {
     wake_at: u64,
 }
 
-/// The entries that the cut under way names.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Wanted {
-    /// The last position among them.
-    pub(crate) last: u64,
-    /// Whether they are taken however far ahead their stamps are. A triad's sequencer reports entries that may be final at a replica that is
-    /// down, and its clock may have been wrong when it made them. If no proposer has managed a cut without that report, they have to count.
-    pub(crate) at_any_time: bool,
-}
-
 /// All that one replica knows of the log and of operations on their way into it.
 #[derive(Clone, Debug)]
 pub(crate) struct Order {

@@ -2,7 +2,7 @@
 
 use super::pool::Pending;
 use super::thrifty::Spared;
-use super::{BatchState, Certify, Place};
+use super::{BatchState, Certify, Place, RETRY_DOUBLINGS};
 use crate::archive;
 use crate::clocks::Stamp;
 use crate::context::{Cx, Timer};
@@ -18,9 +18,6 @@ use smt_types::{Address, BatchNumber, Bounded, Digest, PaymentId, ReplicaIndex, 
 
 /// How often a batch or its certificate is sent again to those who have not answered. Then the cut catches them up.
 const RESENDS: u32 = 8;
-
-/// How often the wait doubles before a payment that has missed its quorum is batched again.
-pub(super) const RETRY_DOUBLINGS: u32 = 6;
 
 /// Longest time before a slow committee is reminded of a batch, microseconds.
 const PATIENCE_US_MAX: u64 = 3_200_000;

@@ -8,8 +8,7 @@
 //!
 //! A voter accepts only seqs that continue from the payer's next one, within one batch. So a payer has at most 1,024 sleeping locks.
 
-use super::gateway::RETRY_DOUBLINGS;
-use super::{BatchState, Certify};
+use super::{BatchState, Certify, RETRY_DOUBLINGS};
 use crate::archive;
 use crate::context::{Cx, Timer};
 use crate::fetch::Fetcher;

@@ -10,6 +10,7 @@ use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::{Done, Effect, Ignored, Unordered};
+use crate::epoch::Wanted;
 use crate::executor::Results;
 use crate::pacing;
 use crate::planted::{Bug, planted};
@@ -153,7 +154,7 @@ impl Order {
         from: NodeId,
         entry: Entry,
         first: Option<LogVote>,
-        wanted: super::Wanted,
+        wanted: Wanted,
     ) {
         let header = &entry.signed.header;
         let point = Link::of(header).point;
