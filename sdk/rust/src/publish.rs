@@ -29,13 +29,19 @@ impl Connection {
     /// # Errors
     /// `bad_module`; `no_quota` or `state_full` if the signer has to buy storage first; those of [`change`](crate::SharedObject::change).
     pub async fn publish(&self, module: &[u8], signer: &dyn Signer) -> Result<Digest> {
+        self.publish_at(None, module, signer).await
+    }
+
+    /// Like [`publish`](Self::publish), in the shard of `registry` if one is given. The next endpoint may belong to another shard, so a
+    /// caller that has bought storage in one shard names its registry, from [`registry`](Self::registry).
+    pub async fn publish_at(&self, registry: Option<Address>, module: &[u8], signer: &dyn Signer) -> Result<Digest> {
         if !module.starts_with(b"\0asm") || module.len() > MAX_MODULE_BYTES {
             let text = format!(
                 "a program is a WebAssembly module of at most {MAX_MODULE_BYTES} bytes: use `smt-node object build`"
             );
             return Err(Error::new("bad_module", text));
         }
-        let (registry, program) = (Registry::of(self, signer).await?, program_hash(module));
+        let (registry, program) = (Registry::of(self, registry, signer).await?, program_hash(module));
         if registry.has(program).await? {
             return Ok(program);
         }
@@ -59,7 +65,7 @@ impl Connection {
 
     /// Like [`create`](Self::create), with the arguments of the program's `init`. If that refuses, no object is made.
     pub async fn create_with(&self, program: Digest, signer: &dyn Signer, init: &[&dyn Data]) -> Result<Address> {
-        let registry = Registry::of(self, signer).await?;
+        let registry = Registry::of(self, None, signer).await?;
         let (name, encoded) = (Bytes(program.0.to_vec()), Bytes(arguments(init, registry.address.prefix())?));
         let values: &[&dyn Data] = if init.is_empty() { &[&name] } else { &[&name, &encoded] };
         let answer = registry.call(RegistryMethod::Create, values).await?;
@@ -76,14 +82,18 @@ struct Registry<'a> {
 }
 
 impl<'a> Registry<'a> {
-    async fn of(connection: &'a Connection, signer: &dyn Signer) -> Result<Registry<'a>> {
+    async fn of(connection: &'a Connection, address: Option<Address>, signer: &dyn Signer) -> Result<Registry<'a>> {
         let start = Instant::now();
-        Ok(Registry { connection, start, address: connection.registry().await?, signer: Checked::new(signer) })
+        let address = match address {
+            Some(address) => address,
+            None => connection.registry().await?,
+        };
+        Ok(Registry { connection, start, address, signer: Checked::new(signer) })
     }
 
     async fn has(&self, program: Digest) -> Result<bool> {
         let read = |reply| Ok(program_hash(&hex_field(&reply, "module")?) == program);
-        let params = json!({ "program": program.to_hex() });
+        let params = json!({ "program": program.to_hex(), "object": self.address.to_string() });
         match self.connection.since(self.start).fetch("smt_getProgram", &params, read).await {
             Err(error) if error.is(&["unknown_program"]) => Ok(false),
             found => found,
