@@ -6,8 +6,10 @@
 
 mod builder;
 mod download;
+mod round;
 
 pub use builder::Builder;
+pub use round::Round;
 
 use crate::error::{bad_reply, digest_field, field, unreadable};
 use crate::key::random;
@@ -80,6 +82,10 @@ pub(crate) struct Link {
     pub(crate) host: String,
     /// In hex, by public key.
     pub(crate) logins: Mutex<BTreeMap<[u8; 32], Arc<OnceCell<String>>>>,
+    /// The position among the endpoints.
+    index: usize,
+    /// The reply to `smt_nodeInfo` when the socket was opened.
+    info: Value,
     url: String,
     genesis: Digest,
     prefix: Prefix,
@@ -108,6 +114,25 @@ impl Connection {
     #[must_use]
     pub fn with_login(&self, signer: &dyn Signer) -> Connection {
         Connection { reader: Some(Checked::new(signer)), ..self.clone() }
+    }
+
+    /// The same connection, but it stores its calls in this folder. See [`Builder::journal`].
+    #[must_use]
+    pub fn with_journal(&self, folder: &Path) -> Connection {
+        Connection { journal: Some(folder.into()), ..self.clone() }
+    }
+
+    /// Like [`Builder::network`], for a caller that learns the network only after connecting. It applies to all clones.
+    ///
+    /// # Errors
+    /// `invalid_value` if the connection has another genesis.
+    pub fn set_network(&self, network: Network) -> Result<()> {
+        if !self.fits(network.hash()) {
+            return Err(Error::new("invalid_value", "the network has another genesis hash than the connection"));
+        }
+        // If the connection has its network already, that is the same one.
+        drop(self.inner.network.set(network));
+        Ok(())
     }
 
     /// The time that [`with_timeout`](Self::with_timeout) has set.
@@ -273,8 +298,8 @@ impl Connection {
         }
         let mut failures = Vec::new();
         for _ in 0..self.endpoint_count() {
-            let url = self.next_endpoint();
-            match Box::pin(self.open(url)).await {
+            let (index, url) = self.next_endpoint();
+            match Box::pin(self.open(index, url)).await {
                 Ok(link) => return self.adopt(link),
                 Err(error) => failures.push((url, error)),
             }
@@ -282,7 +307,10 @@ impl Connection {
         let is_foreign = |(_, error): &(_, Error)| error.is(&["wrong_network"]);
         let kind = if failures.iter().any(is_foreign) { "wrong_network" } else { "unreachable" };
         let causes: Vec<_> = failures.iter().map(|(url, error)| format!("{}: {}", host(url), error.message)).collect();
-        Err(Error { retryable: !failures.iter().all(is_foreign), ..Error::new(kind, causes.join("; ")) })
+        let kinds = failures.iter().map(|(_, error)| error.kind.as_str());
+        let cause = kinds.reduce(|one, other| if one == other { one } else { "several" }).unwrap_or_default();
+        let details = [("cause".to_owned(), cause.to_owned())].into();
+        Err(Error { retryable: !failures.iter().all(is_foreign), details, ..Error::new(kind, causes.join("; ")) })
     }
 
     fn current(&self) -> Option<Arc<Link>> {
@@ -290,14 +318,14 @@ impl Connection {
     }
 
     /// Advances before the endpoint is tried, so that callers with short timeouts get past one that never answers.
-    fn next_endpoint(&self) -> &Uri {
+    fn next_endpoint(&self) -> (usize, &Uri) {
         let mut route = lock(&self.inner.route);
         let index = route.next;
         route.next = (index + 1) % self.endpoint_count();
-        &self.inner.endpoints[index]
+        (index, &self.inner.endpoints[index])
     }
 
-    async fn open(&self, url: &Uri) -> Result<Link> {
+    async fn open(&self, index: usize, url: &Uri) -> Result<Link> {
         let socket = Socket::open(url).await?;
         let info = socket.call("smt_nodeInfo", &json!({}), None).await?;
         let genesis = digest_field(&info, "genesis_hash")?;
@@ -307,7 +335,7 @@ impl Connection {
         let prefix = Prefix::parse(&field::<String>(&info, "address_prefix")?);
         let (host, logins) = (url.host().unwrap_or_default().to_ascii_lowercase(), Mutex::default());
         let prefix = prefix.ok_or_else(|| unreadable("address_prefix"))?;
-        Ok(Link { socket, host, logins, url: url.to_string(), genesis, prefix })
+        Ok(Link { socket, host, logins, index, info, url: url.to_string(), genesis, prefix })
     }
 
     fn adopt(&self, link: Link) -> Result<Arc<Link>> {
@@ -350,6 +378,17 @@ impl Connection {
     }
 
     async fn fetch_network(&self) -> Result<Network> {
+        let network = self.download_network().await?;
+        // A signature names only the network's number, and the endpoint could make up a genesis with any number.
+        if self.inner.genesis.is_none() && !network.is_development() {
+            let text = "this is no development network, so the connection must name its genesis. Get the hash from a source that you \
+                        trust, not from an endpoint, and use Connection::builder(endpoints).genesis_hex(HASH).build()";
+            return Err(Error::new("no_genesis", text));
+        }
+        Ok(network)
+    }
+
+    async fn download_network(&self) -> Result<Network> {
         let link = self.link().await?;
         // The endpoint must not choose the kind of this error: `pay` passes it on, and it could be `paid`.
         let socket = &link.socket;
@@ -359,21 +398,14 @@ impl Connection {
         };
         let reply = ask(json!({})).await?;
         let length = field::<usize>(&reply, "file_bytes").ok().filter(|length| *length <= MAX_GENESIS_BYTES);
-        let network = match (&self.inner.genesis_file, length.filter(|_| reply["file"].is_null())) {
+        Ok(match (&self.inner.genesis_file, length.filter(|_| reply["file"].is_null())) {
             (Some(file), _) => Network::from_file(file, &reply, Some(link.genesis))?,
             (None, Some(length)) => {
                 let file = self.inner.downloads.finish(&link.url, link.genesis, length, ask).await?;
                 Network::from_file(&file, &reply, Some(link.genesis))?
             }
             (None, None) => Network::from_reply(&reply, Some(link.genesis))?,
-        };
-        // A signature names only the network's number, and the endpoint could make up a genesis with any number.
-        if self.inner.genesis.is_none() && !network.is_development() {
-            let text = "this is no development network, so the connection must name its genesis. Get the hash from a source that you \
-                        trust, not from an endpoint, and use Connection::builder(endpoints).genesis_hex(HASH).build()";
-            return Err(Error::new("no_genesis", text));
-        }
-        Ok(network)
+        })
     }
 }
 

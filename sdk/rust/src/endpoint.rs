@@ -7,6 +7,9 @@ use serde_json::{Value, json};
 use smt_types::{Canonical, PaymentId, ShardAddress, SignedPayment};
 use std::time::Duration;
 
+/// Longest time that one submission waits at a node. A node that holds a payment back is then left for the next.
+const WAIT_MAX: Duration = Duration::from_secs(5);
+
 /// Answers requests. Nothing that it says about money is believed without a receipt or a proof.
 pub trait Endpoint: Sync {
     /// Makes one attempt, and returns the reply's `result`.
@@ -40,7 +43,8 @@ impl Query<'_> {
         match self {
             Query::Account(address) => ("smt_getAccount", json!({ "address": address.to_string() })),
             Query::Submit(signed, wait, timeout) => {
-                let (payment, timeout_ms) = (hex::encode(signed.to_bytes()), timeout.as_millis().max(1) as u64);
+                let (payment, timeout_ms) =
+                    (hex::encode(signed.to_bytes()), timeout.min(WAIT_MAX).as_millis().max(1) as u64);
                 ("smt_submitTransaction", json!({ "payment": payment, "wait": wait.word(), "timeout_ms": timeout_ms }))
             }
             Query::Receipt(id) => ("smt_getReceipt", json!({ "id": id.0.to_hex() })),

@@ -46,7 +46,7 @@ mod watch;
 
 pub use call::{OpenCall, Outcome};
 pub use ciborium::Value as Cbor;
-pub use connection::{Builder, Connection};
+pub use connection::{Builder, Connection, Round};
 pub use data::{ByteArray, Bytes, Data, fields, read_variant, write_variant};
 pub use error::{Error, Result};
 pub use history::{Direction, HistoryEntry};

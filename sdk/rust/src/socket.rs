@@ -20,7 +20,7 @@ use tokio::task::AbortHandle;
 use tokio::time::{self, Instant};
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::protocol::WebSocketConfig;
-use tokio_tungstenite::tungstenite::{Message, http::Uri};
+use tokio_tungstenite::tungstenite::{self, Message, http::Uri};
 
 /// Longest time to connect.
 const OPEN: Duration = Duration::from_secs(5);
@@ -95,7 +95,7 @@ struct Inbox {
 impl Socket {
     pub(crate) async fn open(url: &Uri) -> Result<Socket> {
         let socket = time::timeout(OPEN, connect(url)).await.map_err(|_| lost("connecting takes too long"))?;
-        let socket = socket.map_err(lost)?;
+        let socket = socket.map_err(not_opened)?;
         let (outgoing, to_write) = mpsc::unbounded_channel();
         let (pending, inboxes) = Default::default();
         let state = State { outgoing: Ok(outgoing), next_id: 1, pending, inboxes, heard: Instant::now() };
@@ -330,6 +330,16 @@ impl Drop for Task {
 
 fn lost(why: impl std::fmt::Display) -> Error {
     Error::passing("disconnected", format!("the connection has failed: {why}"))
+}
+
+/// A server that answers the handshake with a page is no node, unless its status means that it is busy or that its proxy cannot reach it.
+fn not_opened(error: Box<dyn std::error::Error + Send + Sync>) -> Error {
+    match error.downcast_ref() {
+        Some(tungstenite::Error::Http(page)) if !page.status().is_server_error() && page.status() != 429 => bad_reply(
+            format!("it answers with status {}, so it is no node, or a proxy blocks WebSockets", page.status()),
+        ),
+        _ => lost(error),
+    }
 }
 
 async fn connect(url: &Uri) -> std::result::Result<WebSocket, Box<dyn std::error::Error + Send + Sync>> {

@@ -9,9 +9,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// Longest time that one submission waits at a node. A node that holds a payment back is then left for the next.
-const WAIT_MAX: Duration = Duration::from_secs(5);
-
 /// Longest time for any answer.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 
@@ -29,10 +26,7 @@ impl Relay<'_> {
     }
 
     pub(super) async fn call(&self, query: Query<'_>) -> Result<Value> {
-        let (method, params) = match query {
-            Query::Submit(signed, wait, timeout) => Query::Submit(signed, wait, timeout.min(WAIT_MAX)).request(),
-            query => query.request(),
-        };
+        let (method, params) = query.request();
         self.turn.store(self.connection.turn(), Ordering::Relaxed);
         let deadline = self.deadline.min(Instant::now() + ANSWER_MAX);
         self.connection.within(deadline, self.connection.call(method, &params)).await

@@ -1,0 +1,105 @@
+//! Calls for tools that a person waits for, such as `smt-node wallet`. They try each endpoint once and then report the failure, instead of
+//! retrying until a deadline.
+
+use super::{Connection, ELSEWHERE};
+use crate::endpoint::{Endpoint, Query};
+use crate::error::bad_reply;
+use crate::{Network, Result};
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicU64, AtomicUsize};
+
+/// The [`Endpoint`] of a [`Sender`](crate::send::Sender) that gives up on a wrong or permanent answer once each endpoint has had its turn.
+#[derive(Debug)]
+pub struct Round {
+    connection: Connection,
+    /// The connection's turn at the last request.
+    turn: AtomicU64,
+    /// How many endpoints have not had their turn.
+    others: AtomicUsize,
+}
+
+impl Round {
+    /// A round that begins at the connection's current endpoint.
+    pub fn new(connection: &Connection) -> Round {
+        let (turn, others) = (connection.turn().into(), (connection.endpoint_count() - 1).into());
+        Round { connection: connection.clone(), turn, others }
+    }
+}
+
+impl Endpoint for Round {
+    fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, Result<Value>> {
+        let (method, params) = query.request();
+        let attempt = async move {
+            let call = || {
+                self.turn.store(self.connection.turn(), Relaxed);
+                self.connection.call(method, &params)
+            };
+            // The sender repeats a submission by itself, and minds its deadline.
+            if matches!(query, Query::Submit(..)) { call().await } else { self.connection.once_each(call).await }
+        };
+        attempt.boxed()
+    }
+
+    fn fail_over(&self) -> bool {
+        self.connection.fail_over(self.turn.load(Relaxed));
+        self.others.fetch_update(Relaxed, Relaxed, |others| others.checked_sub(1)).is_ok()
+    }
+}
+
+impl Connection {
+    /// Makes a JSON-RPC call, and repeats it at the next endpoint while another one may do better, at most as often as there are
+    /// endpoints. All calls but the faucet may be repeated.
+    ///
+    /// # Errors
+    /// The last endpoint's error. If no endpoint accepts a connection, `details["cause"]` has the kind of their failures, or `several`.
+    pub async fn call_each<T: DeserializeOwned>(&self, method: &str, params: &Value) -> Result<T> {
+        let malformed = |error| bad_reply(format!("the endpoint's reply to {method} is malformed: {error}"));
+        self.once_each(|| async { serde_json::from_value(self.call(method, params).await?).map_err(malformed) }).await
+    }
+
+    /// Fetches the genesis and verifies it against the hash that the endpoint names. Unless the connection names its genesis, the caller
+    /// must compare that hash with a trusted one before it passes the network to [`set_network`](Self::set_network).
+    pub async fn claimed_network(&self) -> Result<Network> {
+        self.once_each(|| self.download_network()).await
+    }
+
+    /// Goes to the first endpoint whose reply to `smt_nodeInfo` is wanted, or else to the first that answers.
+    pub async fn prefer(&self, is_wanted: impl Fn(&Value) -> bool) -> Result<()> {
+        let mut seen = BTreeSet::new();
+        loop {
+            let (turn, link) = (self.turn(), self.link().await?);
+            if is_wanted(&link.info) || !seen.insert(link.index) {
+                return Ok(());
+            }
+            self.fail_over(turn);
+        }
+    }
+
+    /// The position of the endpoint in use among those that the connection was made with. Connects if necessary.
+    pub async fn endpoint_index(&self) -> Result<usize> {
+        Ok(self.link().await?.index)
+    }
+
+    /// Goes on to the next endpoint, if there is another one, because the caller has found an answer to be of no use.
+    pub fn leave_endpoint(&self) {
+        self.fail_over(self.turn());
+    }
+
+    async fn once_each<T, F: Future<Output = Result<T>>>(&self, attempt: impl Fn() -> F) -> Result<T> {
+        for _ in 1..self.endpoint_count() {
+            let turn = self.turn();
+            // Connecting tries every endpoint already, so its failure ends the round.
+            self.link().await?;
+            match attempt().await {
+                Err(error) if error.retryable || error.is(ELSEWHERE) => self.leave(turn),
+                definite => return definite,
+            }
+        }
+        attempt().await
+    }
+}
