@@ -5,12 +5,11 @@ use crate::wallet::commands::wallet_dir;
 use clap::{Args, Subcommand};
 use serde_json::json;
 use smt_base::durable;
-use smt_base::output::{Failure, Report, finish, say};
-use smt_types::Digest;
+use smt_base::output::{Exit, Failure, Report, finish, say};
 use smt_types::genesis::MAX_GENESIS_BYTES;
-use smt_wallet::endpoint::{CallError, Endpoint as _};
+use smt_types::{Canonical as _, Digest};
 use smt_wallet::names::{self, Named, Names, NetworkName};
-use smt_wallet::network::{Network, NetworkError};
+use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -53,7 +52,7 @@ enum Action {
 struct Add {
     /// Your name for the network
     name: NetworkName,
-    /// Its endpoints, http:// or https://. Commands use the first one that is ready
+    /// Its endpoints, http:// or https://. Commands begin at the first one that is ready, and go on at the next if it fails
     #[arg(value_name = "URL", required_unless_present = "genesis", value_parser = names::endpoint)]
     endpoints: Vec<String>,
     /// The genesis hash, from a source you trust
@@ -102,7 +101,7 @@ fn add(dir: &Path, flags: &Add) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The genesis file, not yet checked. Asks every endpoint, so that one of another network is refused now.
+/// The genesis file. Asks every endpoint, so that one of another network is refused now.
 fn fetch(flags: &Add) -> Result<Vec<u8>, Failure> {
     let remote = |endpoints| Remote::named(flags.name.clone(), Named { genesis_hash: flags.genesis_hash, endpoints });
     let (mut answering, mut silent) = (None, Vec::new());
@@ -110,13 +109,13 @@ fn fetch(flags: &Add) -> Result<Vec<u8>, Failure> {
         let remote = remote(vec![url.clone()]);
         match remote.url() {
             Ok(_) => answering = answering.or(Some(remote)),
-            Err(error @ CallError::OtherGenesis(_)) => return Err(error.into()),
-            Err(error) => silent.push(error.to_string()),
+            Err(failure) if failure.kind == "other_genesis" => return Err(failure),
+            Err(failure) => silent.push(failure.message.clone()),
         }
     }
-    let remote = answering.ok_or_else(|| CallError::Transport(silent.join("; ")))?;
+    let remote = answering.ok_or_else(|| Failure::text(Exit::Unfinished, "unreachable", silent.join("; ")))?;
     silent.iter().for_each(|reason| say(&format!("warning: {reason}")));
-    Ok(remote.genesis()?.file.ok_or(NetworkError::NoFile)?.0)
+    Ok(remote.genesis(flags.genesis_hash)?.to_bytes())
 }
 
 fn list(dir: &Path) -> Result<Report, Failure> {

@@ -1,11 +1,11 @@
-//! A typed blocking client for the wallet and the tests.
+//! A typed blocking client for the operators' commands and the tests.
 //!
 //! For HTTPS, the endpoint's certificate must come from an authority that this system trusts, or from one in the file
 //! SSL_CERT_FILE. Texts in answers are as the endpoint has sent them: print them through [`smt_base::output`].
 
 use crate::error::{ErrorKind, RpcError};
 use crate::methods::{GetChallenge, GetGenesis, GetNodeInfo, MethodDef};
-use crate::schema::{Empty, GenesisQuery, GenesisReply, NodeInfo};
+use crate::schema::{Empty, GenesisQuery, GenesisReply};
 use serde_json::{Value, json};
 use smt_base::output::one_line;
 use smt_types::crypto::SecretKey;
@@ -89,12 +89,12 @@ pub struct NoNode;
 /// [`NoNode`].
 pub fn find(named: Option<&str>) -> Result<String, NoNode> {
     let named = named.filter(|url| !url.is_empty());
-    named.or_else(|| last_started(&DEFAULTS, |_| true)).map(str::to_owned).ok_or(NoNode)
+    named.or_else(|| last_started(&DEFAULTS)).map(str::to_owned).ok_or(NoNode)
 }
 
-/// Of the endpoints that answer and are wanted, the one whose node was started last.
-pub fn last_started<'a>(urls: &[&'a str], is_wanted: impl Fn(&NodeInfo) -> bool) -> Option<&'a str> {
-    let info = |url: &str| Client::new(url).call::<GetNodeInfo>(&Empty {}).ok().filter(&is_wanted);
+/// Of the endpoints that answer, the one whose node was started last.
+fn last_started<'a>(urls: &[&'a str]) -> Option<&'a str> {
+    let info = |url: &str| Client::new(url).call::<GetNodeInfo>(&Empty {}).ok();
     urls.iter().filter_map(|url| Some((info(url)?.uptime_ms, *url))).min().map(|(_, url)| url)
 }
 

@@ -44,8 +44,10 @@ fn list(node: &Node, pool: &Address) -> Result<Address, Failure> {
             return parse(&listed);
         }
         let refusal = node.submit(&key, &call, signed.time_us).err();
-        Err(refusal
-            .map_or_else(|| not_shown("the new pool"), |error| Failure::new(Exit::Unfinished, error.kind(), &error)))
+        Err(refusal.map_or_else(
+            || not_shown("the new pool"),
+            |failure| Failure::text(Exit::Unfinished, &failure.kind, &failure.message),
+        ))
     })
 }
 

@@ -8,7 +8,6 @@ use smt_base::output::{Exit, Failure, duration, say};
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
 use smt_types::{Address, Bounded, Canonical as _, Epoch, NetworkKind, Operation, Seq, ShardAddress};
-use smt_wallet::endpoint::CallError;
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::cell::RefCell;
@@ -22,7 +21,10 @@ const PAUSE: Duration = Duration::from_millis(150);
 /// How old a signed state may be, beyond two epochs. An older one could hide payments.
 const AGE_MAX: Duration = Duration::from_secs(60);
 
-/// An endpoint of a pinned network.
+/// The kind of the failure for a signed state that is too old.
+const STALE: &str = "stale_state";
+
+/// The endpoints of a pinned network.
 #[derive(Clone, Debug)]
 pub struct Node {
     pub(crate) remote: Remote,
@@ -92,8 +94,16 @@ impl Node {
         self.dir().join(self.network.show(pool))
     }
 
-    pub(crate) fn retry<T>(&self, attempt: impl FnMut() -> Result<T, Failure>) -> Result<T, Failure> {
-        retry(self.timeout, attempt)
+    /// Repeats an attempt while it is unfinished, and leaves an endpoint whose signed state is too old.
+    pub(crate) fn retry<T>(&self, mut attempt: impl FnMut() -> Result<T, Failure>) -> Result<T, Failure> {
+        let leave_if_stale = |failure: &Failure| {
+            if failure.kind == STALE
+                && let Ok(connection) = self.remote.connection()
+            {
+                connection.leave_endpoint();
+            }
+        };
+        retry(self.timeout, || attempt().inspect_err(leave_if_stale))
     }
 
     /// States never go back. So what is read after a pool's seal is not from before it, when a cancelled upgrade may have written anything.
@@ -112,7 +122,7 @@ impl Node {
     }
 
     /// Submits the first call of a key. Its expiry follows from the time of a signed state, because this machine's clock could identify it.
-    pub(crate) fn submit(&self, key: &SecretKey, call: &Call, time_us: u64) -> Result<(), CallError> {
+    pub(crate) fn submit(&self, key: &SecretKey, call: &Call, time_us: u64) -> Result<(), Failure> {
         let operation = Operation {
             network: self.network.id(),
             object: call.object,
@@ -148,7 +158,7 @@ pub(crate) fn retry<T>(timeout: Duration, mut attempt: impl FnMut() -> Result<T,
 
 pub(crate) fn stale(how: &str) -> Failure {
     let text = format!("the node's signed state {how}; try again, or use another node (--rpc URL)");
-    Failure::text(Exit::Unfinished, "stale_state", text)
+    Failure::text(Exit::Unfinished, STALE, text)
 }
 
 pub(crate) fn not_shown(what: &str) -> Failure {

@@ -13,7 +13,7 @@ use crate::node::{Call, Node, not_shown};
 use crate::reader::{Reader, open_for_payment};
 use crate::report;
 use smt_api::error::ErrorKind;
-use smt_base::output::{Exit, Failure, Report, one_line, say};
+use smt_base::output::{Exit, Failure, Report, say};
 use smt_client::journal::MAX_KEY_BYTES;
 use smt_pool::{
     Account, Data as _, Draft, DraftError, Order, Pool, PrivateAddress, Prover, SpendingKey, Status, Transfer,
@@ -21,7 +21,6 @@ use smt_pool::{
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount};
 use smt_wallet::IntoFailure;
-use smt_wallet::endpoint::CallError;
 use smt_wallet::secret::{Seed, random};
 use std::time::{Duration, Instant};
 
@@ -264,17 +263,17 @@ fn is_exit(request: &Request) -> bool {
 }
 
 /// After `spent`, the next signed state will show whether this very transfer has spent the notes.
-fn unless_spent(error: CallError) -> Result<(), Failure> {
-    let CallError::Rpc(refusal) = &error else { return Err(error.into()) };
-    let Some(word) = refusal.details.get("refusal") else { return Err(error.into()) };
-    let advice = match word.as_str() {
+fn unless_spent(failure: Failure) -> Result<(), Failure> {
+    if !failure.fields.contains_key("refused") {
+        return Err(failure);
+    }
+    let advice = match failure.kind.as_str() {
         "spent" => return Ok(()),
         word if FULL.contains(&word) => "`smt-node wallet unshield --amount all --again` works even in a full pool",
         _ => "Try another node (--rpc URL)",
     };
-    let text =
-        format!("the node says that the pool has refused the transfer: {}. {advice}", one_line(&refusal.message));
-    Err(Failure::text(Exit::Failed, word, text))
+    let text = format!("the node says that the pool has refused the transfer: {}. {advice}", failure.message);
+    Err(Failure::text(Exit::Failed, &failure.kind, text))
 }
 
 fn refused(error: DraftError) -> Failure {

@@ -166,7 +166,7 @@ impl Source<'_> {
     fn page(&self, from: u32) -> Result<Vec<Entry>, Failure> {
         let (object, arguments) = (self.node.network.show(&self.pool).into(), HexBytes(entries_arguments(from)));
         let request = ReadObject { object, method: ENTRIES, arguments, read: None, after: None };
-        let reply = self.node.retry(|| Ok(self.node.remote.call::<methods::ReadObject>(&request)?))?;
+        let reply = self.node.retry(|| self.node.remote.call::<methods::ReadObject>(&request))?;
         Vec::<Entry>::from_bytes(&reply.answer.0).map_err(|_| false_log())
     }
 }

@@ -11,7 +11,6 @@ use smt_client::send::{Patience, Progress, Request, SendError};
 use smt_pool::{Pool, SpendingKey};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount};
-use smt_wallet::endpoint::Endpoint as _;
 use smt_wallet::secret::{Seed, random};
 use smt_wallet::send::Sender;
 use smt_wallet::{IntoFailure, ReportedPayments};

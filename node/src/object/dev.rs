@@ -145,7 +145,7 @@ fn take_money(session: &Session, signer: &Signing) -> Result<(), Failure> {
     if !account.is_ok_and(|account| account.balance.0 > faucet.amount_max.0 / 2) {
         say(&format!("Taking {} from the faucet, for deposits and fees.", faucet.amount_max));
         let (amount, wait, timeout_ms) = (Some(faucet.amount_max), Some(WaitFor::Credited), Some(TIMEOUT_MS_MAX));
-        session.remote.call::<methods::CallFaucet>(&Faucet { address, amount, wait, timeout_ms })?;
+        session.remote.call_faucet(&Faucet { address, amount, wait, timeout_ms })?;
     }
     Ok(())
 }

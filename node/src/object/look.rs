@@ -9,7 +9,6 @@ use smt_api::methods;
 use smt_api::schema::{AnswerEvent, ObjectStateQuery, OperationRecord, OperationsQuery, ReplayQuery, Touched};
 use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_base::output::{self, Failure, Report, one_line, say};
-use smt_client::Connection;
 use smt_client::blocking::block_on;
 use smt_ledger::objects::{MethodKind, Named, Plain, Type};
 use std::time::Duration;
@@ -40,18 +39,9 @@ impl Outage {
     }
 }
 
-/// The events of a subscription until it ends for whatever reason. The caller then sends a plain request, which reports the cause, and which
-/// also works if the endpoint offers no WebSocket.
+/// The events of a subscription until it ends for whatever reason. The caller then sends a plain request, which reports the cause.
 fn events(session: &Session, topic: &Value) -> impl Iterator<Item = AnswerEvent> + use<> {
-    let url = session.remote.url().ok();
-    let mut events = block_on(async {
-        let mut connection = Connection::new(url).ok()?;
-        if let Some(key) = session.user.get() {
-            let pinned = Connection::builder(url).network((**session.pinned().ok()?).clone());
-            connection = pinned.build().ok()?.with_login(&smt_client::Key::from(key.clone()));
-        }
-        connection.subscribe(topic).await.ok()
-    });
+    let mut events = session.remote.connection().and_then(|connection| block_on(connection.subscribe(topic))).ok();
     std::iter::from_fn(move || serde_json::from_value(block_on(events.as_mut()?.next())?.ok()?).ok())
 }
 
@@ -167,8 +157,8 @@ pub(super) fn logs(session: &Session, flags: &Logs, as_json: bool) -> Result<Rep
                     return Ok(Report::new("", json!({})));
                 }
             }
-            Err(error) if error.retryable() => outage.begin(&error.to_string()),
-            Err(error) => return Err(error.into()),
+            Err(failure) if failure.exit == smt_base::output::Exit::Unfinished => outage.begin(&failure.message),
+            Err(failure) => return Err(failure),
         }
         std::thread::sleep(LOOK);
     }

@@ -6,7 +6,7 @@ use super::session::{Session, usage};
 use crate::wallet::commands::signing_key;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, one_line, say};
-use smt_client::blocking::{Connection, SharedObject};
+use smt_client::blocking::{Connection, SharedObject, block_on};
 use smt_client::{Error, Key, OpenCall, Outcome};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
@@ -72,13 +72,12 @@ impl Signing {
     /// The key that signs. On a closed network, the session logs in with it.
     pub(super) fn of(dir: PathBuf, session: &Session, signer: &Signer) -> Result<Signing, Failure> {
         let network = session.pinned()?;
-        let builder = Connection::builder([session.remote.url()?]).network((**network).clone());
-        let connection = builder.journal(dir.join(JOURNAL_DIR)).build().map_err(failure)?;
+        let connection = session.remote.connection().map_err(failure)?.with_journal(&dir.join(JOURNAL_DIR)).into();
         let hrp = network.hrp();
         let (key, sponsor) =
             (signer.key(&dir, hrp)?, signer.is_key_for_objects(hrp).then(|| signer.passphrase.clone()));
         if network.genesis().is_closed() {
-            session.log_in(&key)?;
+            session.remote.log_in(&key);
         }
         let name = match (&signer.from, &signer.key_file) {
             (Some(name), _) => format!("your key {name}"),
@@ -118,7 +117,9 @@ impl Signing {
     /// Publishes a program at a registry, unless it is published already.
     pub(super) fn publish(&self, registry: &Address, module: &[u8]) -> Result<Digest, Failure> {
         self.finish(&self.open_calls(registry)?, PATIENCE)?;
-        let published = self.connection.with_timeout(UPLOAD_PATIENCE).publish(module, &self.signer());
+        let (connection, registry) =
+            (self.connection.with_timeout(UPLOAD_PATIENCE), smt_client::Address::new(self.hrp, *registry));
+        let published = block_on(connection.as_async().publish_at(Some(registry), module, &self.signer()));
         published.map_err(|error| self.explain(error))
     }
 

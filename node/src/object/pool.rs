@@ -8,7 +8,6 @@ use super::session::Session;
 use crate::wallet::choice::Choice;
 use crate::wallet::cli::Payer;
 use crate::wallet::cli::private::{CreatePool, POOL_UNITS};
-use smt_api::methods::CallFaucet;
 use smt_api::schema::{Faucet, TIMEOUT_MS_MAX, WaitFor};
 use smt_api::wire::Decimal;
 use smt_base::output::{Failure, say};
@@ -57,7 +56,7 @@ fn funded_by_faucet(session: &Session, node: &Node) -> Result<Signing, Failure> 
             timeout_ms: Some(TIMEOUT_MS_MAX),
         };
         // If the key is left without money, the purchase says what to do.
-        drop(session.remote.call::<CallFaucet>(&request));
+        drop(session.remote.call_faucet(&request));
     }
     Ok(signer)
 }

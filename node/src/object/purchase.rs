@@ -33,7 +33,7 @@ impl Session {
     }
 
     pub(super) fn quota(&self, holder: &Address) -> Result<QuotaInfo, Failure> {
-        Ok(self.remote.call::<methods::GetQuota>(&ByAddress { address: AddressText(self.show(holder)) })?)
+        self.remote.call::<methods::GetQuota>(&ByAddress { address: AddressText(self.show(holder)) })
     }
 
     /// Waits until a quota is as wanted. `None` if it is not after `patience`.

@@ -6,21 +6,19 @@ use crate::wallet::choice::Choice;
 use crate::wallet::commands::contact;
 use serde_json::Value;
 use smt_api::error::ErrorKind;
-use smt_api::schema::{Empty, NodeInfo, ObjectInfo, ObjectQuery, ReadMode, ReadObject};
+use smt_api::schema::{NodeInfo, ObjectInfo, ObjectQuery, ReadMode, ReadObject};
 use smt_api::wire::{AddressText, HexBytes};
 use smt_api::{convert, methods};
 use smt_base::output::{Exit, Failure, one_line};
 use smt_base::text::unless_secret;
 use smt_ledger::objects::{Description, Method, built_in, built_in_description, registry_of};
 use smt_types::address::Hrp;
-use smt_types::crypto::SecretKey;
 use smt_types::{Address, NetworkId, NetworkKind, ShardAddress};
-use smt_wallet::endpoint::CallError;
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::sync::OnceLock;
 
-/// The node of a network.
+/// The endpoints of a network, and what the first one has reported about itself.
 #[derive(Debug)]
 pub(super) struct Session {
     pub(super) remote: Remote,
@@ -28,8 +26,6 @@ pub(super) struct Session {
     pub(super) hrp: Hrp,
     choice: Choice,
     pinned: OnceLock<Network>,
-    /// The key that has logged in.
-    pub(super) user: OnceLock<SecretKey>,
 }
 
 /// An object and what it offers.
@@ -45,25 +41,14 @@ pub(super) fn usage(text: impl Into<String>) -> Failure {
     Failure::text(Exit::Usage, "usage", one_line(&text.into()))
 }
 
-/// A failed call. A program's refusal has the program's own word.
-fn failed(error: CallError) -> Failure {
-    match &error {
-        CallError::Rpc(refusal) if let Some(word) = refusal.details.get("refusal") => {
-            Failure::foreign(Exit::Failed, word, &refusal.message).with("refused", true)
-        }
-        _ => error.into(),
-    }
-}
-
 impl Session {
     /// Asks the node which network it belongs to. Its word counts only for reading a development network that has no name in the wallet.
     pub(super) fn open(remote: Remote, choice: &Choice) -> Result<Session, Failure> {
-        let info = remote.call::<methods::GetNodeInfo>(&Empty {})?;
+        let info = remote.node_info()?;
         let hrp = Hrp::parse(&info.address_prefix);
         let hrp =
             hrp.ok_or_else(|| Failure::text(Exit::Failed, "protocol", "the node has an unknown address prefix"))?;
-        let session =
-            Session { remote, info, hrp, choice: choice.clone(), pinned: OnceLock::new(), user: OnceLock::new() };
+        let session = Session { remote, info, hrp, choice: choice.clone(), pinned: OnceLock::new() };
         let is_development = NetworkKind::of_number(NetworkId(session.info.network)) == NetworkKind::Development;
         if session.remote.name().is_some() || !is_development {
             session.pinned()?;
@@ -91,11 +76,6 @@ impl Session {
         Ok(self.pinned.get_or_init(|| network))
     }
 
-    /// Makes all further requests with a login of this key.
-    pub(super) fn log_in(&self, key: &SecretKey) -> Result<(), Failure> {
-        Ok(self.remote.log_in(self.user.get_or_init(|| key.clone()), self.pinned()?)?)
-    }
-
     /// Runs something that only reads, and again with a login if the node requires one. So most reads need no passphrase.
     pub(super) fn reading<T>(
         &self,
@@ -105,7 +85,7 @@ impl Session {
         match read(self) {
             Err(failure) if failure.kind == ErrorKind::LoginRequired.word() => {
                 let hrp = self.pinned()?.hrp();
-                self.log_in(&signer.key(&self.choice.dir()?, hrp)?)?;
+                self.remote.log_in(&signer.key(&self.choice.dir()?, hrp)?);
                 read(self)
             }
             done => done,
@@ -154,14 +134,14 @@ impl Session {
             _ => self.parse(name)?,
         };
         let query = ObjectQuery { object: AddressText(self.show(&address)) };
-        let info = self.remote.call::<methods::GetObject>(&query).map_err(|error| match error.kind() {
+        let info = self.remote.call::<methods::GetObject>(&query).map_err(|failure| match failure.kind.as_str() {
             kind if kind == ErrorKind::UnknownObject.word() => {
                 let text = format!(
                     "the network has no object {name}. Its owner may have removed it, or the network was restarted without --state"
                 );
                 Failure::text(Exit::Failed, kind, text)
             }
-            _ => error.into(),
+            _ => failure,
         })?;
         let description = built_in_description(address.shard(self.info.level), &address).unwrap_or(&info.description);
         let unreadable = |text: String| Failure::text(Exit::Failed, "protocol", one_line(&text));
@@ -184,7 +164,7 @@ impl Session {
             read: confirmed.then_some(ReadMode::Confirmed),
             after: None,
         };
-        let found = self.remote.call::<methods::ReadObject>(&params).map_err(failed)?;
+        let found = self.remote.call::<methods::ReadObject>(&params)?;
         Ok(values::read(&method.returns, &found.answer.0, self.hrp))
     }
 }

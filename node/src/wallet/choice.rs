@@ -2,10 +2,10 @@
 //!
 //! | given | network | endpoint |
 //! | --- | --- | --- |
-//! | `--network` | that one | its first that is ready |
+//! | `--network` | that one | all of its endpoints, beginning at the first that is ready |
 //! | `--network` and `--rpc` | that one | the URL, if it serves this network |
 //! | `--rpc` | whichever the URL serves | the URL |
-//! | neither | the default | its first that is ready |
+//! | neither | the default | all of its endpoints, beginning at the first that is ready |
 //!
 //! Commands that verify offline never ask an endpoint, so `--rpc` does not change their network.
 
@@ -45,7 +45,7 @@ impl Choice {
         Ok(names.get(&name)?.cloned().map(|named| (name, named)))
     }
 
-    /// The node to call. Nothing is sent yet.
+    /// The endpoints to call. Nothing is sent yet.
     pub(crate) fn remote(&self, rpc: Option<String>) -> Result<Remote, Failure> {
         let named = if rpc.is_some() && self.network.is_none() { None } else { self.named()? };
         Ok(match named {

@@ -22,7 +22,6 @@ use smt_pool::PrivateAddress;
 use smt_private::{Node, PoolKey};
 use smt_types::address::Hrp;
 use smt_types::{Address, Digest, NetworkId};
-use smt_wallet::endpoint::{CallError, Endpoint as _};
 use smt_wallet::keystore::{KeyEntry, KeyName, Keystore};
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
@@ -34,7 +33,7 @@ use std::process::ExitCode;
 /// Creates a sealed pool. The caller supplies it, because the commands for objects build on those of the wallet.
 pub type PoolCreator = fn(&Choice, &Node, &PoolKey, Option<&CreatePool>) -> Result<Address, Failure>;
 
-/// The wallet's directory and its endpoint.
+/// The wallet's directory and its endpoints.
 struct Context {
     choice: Choice,
     dir: PathBuf,
@@ -55,7 +54,7 @@ impl Context {
 
 /// The endpoint's network, which must be the named one, or else have the hash `wanted`. Prints a notice if it is new to the wallet.
 pub(crate) fn contact(wallet_dir: &Path, remote: &Remote, wanted: Option<Digest>) -> Result<Network, Failure> {
-    let network = Network::contact(wallet_dir, remote, remote.genesis_hash().or(wanted))?;
+    let network = remote.network(wallet_dir, remote.genesis_hash().or(wanted))?;
     network.news().into_iter().for_each(say);
     Ok(network)
 }
@@ -168,9 +167,9 @@ pub(crate) fn only_key(wallet_dir: &Path) -> Result<KeyEntry, Failure> {
 }
 
 /// What an account can spend, according to the node.
-pub(crate) fn balance_of(remote: &Remote, address: &str) -> Result<u64, CallError> {
+pub(crate) fn balance_of(remote: &Remote, address: &str) -> Result<u64, Failure> {
     match remote.account(address) {
-        Err(CallError::Rpc(error)) if error.kind == ErrorKind::UnknownAccount => Ok(0),
+        Err(failure) if failure.kind == ErrorKind::UnknownAccount.word() => Ok(0),
         account => Ok(account?.balance.0),
     }
 }

@@ -7,5 +7,6 @@ pub mod net;
 pub mod paynode;
 pub mod preload;
 pub mod prover;
+pub mod serve;
 pub mod socket;
 pub mod times;

@@ -1,7 +1,8 @@
-//! The wallet's commands, from the arguments to the result, against a node over HTTP.
+//! The wallet's commands, from the arguments to the result, against a stand-in for a node.
 
 use crate::support::net::PROGRAM;
-use crate::support::paynode::{Fault, PayNode, payer, serve, serve_tls};
+use crate::support::paynode::{Fault, PayNode, payer};
+use crate::support::serve::{serve, serve_tls};
 use clap::Parser;
 use serde_json::Value;
 use smt_api::schema;

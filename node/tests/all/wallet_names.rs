@@ -1,7 +1,8 @@
 //! Named networks, recovery phrases, the faucet and completions, through the program itself.
 
 use crate::support::net::PROGRAM;
-use crate::support::paynode::{Fault, PayNode, payer, serve};
+use crate::support::paynode::{Fault, PayNode, payer};
+use crate::support::serve::serve;
 use serde_json::{Value, json};
 use smt_api::schema::NodeInfo;
 use smt_api::{ErrorKind, RpcError};
@@ -66,6 +67,11 @@ impl User {
 fn served(node: PayNode) -> (Arc<PayNode>, String, String) {
     let (hash, node) = (smt_wallet::network::genesis_hash(&node.genesis).unwrap(), Arc::new(node));
     (node.clone(), serve(&node), hash.to_hex())
+}
+
+/// Errors name only this part of a URL, because the rest may hold a token.
+fn host(url: &str) -> &str {
+    url.trim_start_matches("http://")
 }
 
 fn test_network() -> PayNode {
@@ -153,14 +159,14 @@ fn endpoint_with_another_genesis_is_never_used() {
     let (user, (node, url, hash), (_, other_url, other_hash)) =
         (User::new(), served(PayNode::new(7, 0)), served(PayNode::new(8, 0)));
     user.fails(&format!("network add one {url} {other_url} --genesis-hash {hash}"), "other_genesis", &other_hash);
-    user.fails(&format!("network add one {DOWN} --genesis-hash {hash}"), "unreachable", DOWN);
+    user.fails(&format!("network add one {DOWN} --genesis-hash {hash}"), "unreachable", host(DOWN));
     fs::write(user.0.path().join("genesis"), node.genesis.to_bytes()).unwrap();
     user.fails(&format!("network add one --genesis genesis --genesis-hash {other_hash}"), "other_genesis", &hash);
     assert_eq!(user.done("network list")["networks"], json!([]));
 
     user.done(&format!("network add one {other_url} --genesis genesis --genesis-hash {hash}"));
     for command in ["wallet balance", "wallet faucet", "object show table", "light fetch --out proof"] {
-        user.fails(command, "other_genesis", &other_url);
+        user.fails(command, "other_genesis", host(&other_url));
     }
     user.fails(&format!("network add one {other_url} --genesis-hash {other_hash}"), "network_exists", &hash);
 
@@ -175,7 +181,7 @@ fn endpoint_with_another_genesis_is_never_used() {
     ));
     assert_eq!(listed["networks"][0]["endpoints"], json!([DOWN, other_url, behind_url, url]));
     assert_eq!(user.balance(""), "1000");
-    user.fails(&format!("wallet balance --network one --rpc {other_url}"), "other_genesis", &other_url);
+    user.fails(&format!("wallet balance --network one --rpc {other_url}"), "other_genesis", host(&other_url));
 }
 
 #[test]

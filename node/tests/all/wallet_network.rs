@@ -4,7 +4,6 @@ use crate::support::net::{LONG, Local, PROGRAM, Process, node, turn};
 use smt_client::send::{Patience, Progress, SendError, Sent};
 use smt_ledger::history::Fate;
 use smt_types::{ShardAddress, SignedPayment};
-use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use smt_wallet::send::Sender;
 use std::sync::Barrier;
@@ -18,13 +17,13 @@ struct Wallet {
 impl Wallet {
     fn new(url: &str) -> Wallet {
         let wallet = Wallet { dir: tempfile::tempdir().unwrap(), remote: Remote::new(Some(url.to_owned())) };
-        Network::contact(wallet.dir.path(), &wallet.remote, None).unwrap();
+        wallet.remote.network(wallet.dir.path(), None).unwrap();
         wallet
     }
 
     /// `wallet submit`.
     fn submit(&self, signed: &SignedPayment) -> Result<Sent, SendError> {
-        let network = Network::contact(self.dir.path(), &self.remote, None).unwrap();
+        let network = self.remote.network(self.dir.path(), None).unwrap();
         let sender = Sender::new(&self.remote, &network, signed.payment.payer.address());
         sender.submit(signed, Patience::new(Progress::Final, LONG))
     }

@@ -6,12 +6,13 @@ use crate::support::paynode::{Fault, PayNode, payer};
 use proptest::prelude::*;
 use smt_api::schema::Stage;
 use smt_api::{ErrorKind, RpcError};
+use smt_client::blocking::block_on;
+use smt_client::endpoint::Endpoint;
 use smt_client::journal::{Journal, JournalError, PlanError};
-use smt_client::send::{Patience, Progress, Request, SendError, Sent};
+use smt_client::send::{Patience, Progress, Request, SendError, Sender, Sent};
+use smt_client::{Key, Network};
 use smt_ledger::history::Fate;
 use smt_types::{Address, Amount, Seq};
-use smt_wallet::network::{Network, NetworkError};
-use smt_wallet::send::Sender;
 use std::path::Path;
 use std::time::Duration;
 
@@ -22,14 +23,24 @@ fn request(amount: u64) -> Request {
     Request::new(Address([9; 32]), Amount(amount), b"hi".to_vec())
 }
 
+/// The node's network, with its hand-overs stored in `dir`.
+pub fn network(dir: &Path, node: &PayNode) -> Network {
+    Network::trusted(node.genesis.clone(), node.genesis_hash()).stored_in(dir)
+}
+
 fn journal(dir: &Path, node: &PayNode) -> Journal {
-    Network::contact(dir, node, None).unwrap().journal(payer().public().address())
+    Journal::open(dir, node.genesis.network, payer().public().address())
+}
+
+pub fn sender<'a>(dir: &Path, endpoint: &'a dyn Endpoint, network: &'a Network) -> Sender<'a> {
+    let journal = Journal::open(dir, network.genesis().network, payer().public().address());
+    Sender { endpoint, network, journal, on_resend: &|_, _| {} }
 }
 
 pub fn run(dir: &Path, node: &PayNode, request: &Request, wait: Progress, time: Duration) -> Result<Sent, SendError> {
-    let network = Network::contact(dir, node, None).unwrap();
-    let sender = Sender::new(node, &network, payer().public().address());
-    let outcome = sender.send(&payer(), request, Patience::new(wait, time));
+    let network = network(dir, node);
+    let sender = sender(dir, node, &network);
+    let outcome = block_on(sender.send(&Key::from(payer()), request, Patience::new(wait, time)));
     if let Ok(sent) = &outcome {
         // What the command does once it has printed.
         sender.journal.reported(sent.entry.seq()).unwrap();
@@ -48,7 +59,7 @@ fn payment_is_paid_with_a_receipt_that_verifies_and_is_kept() {
         let sent = pay(dir.path(), &node, amount).unwrap();
         let paid = sent.paid.unwrap();
         assert_eq!((sent.stage, paid.epoch, sent.resumed), (Progress::Final, 4, false));
-        let network = Network::contact(dir.path(), &node, None).unwrap();
+        let network = network(dir.path(), &node);
         let kept = journal(dir.path(), &node).receipt(sent.entry.seq()).unwrap();
         assert_eq!(kept, Some(paid.receipt));
         assert!(network.verify(&kept.unwrap()).is_ok());
@@ -123,7 +134,7 @@ fn receipt_that_proves_nothing_is_not_a_payment() {
 fn receipt_fails_with_any_bit_flipped() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let receipt = pay(dir.path(), &node, 5).unwrap().paid.unwrap().receipt;
-    let network = |node: &PayNode| smt_client::Network::trusted(node.genesis.clone(), Default::default());
+    let network = |node: &PayNode| Network::trusted(node.genesis.clone(), Default::default());
     let own = network(&node);
     // One bit of every byte here; the types' own tests try all bits.
     for at in 0..receipt.len() {
@@ -247,42 +258,17 @@ fn hopeless_requests_are_refused_before_anything_is_signed() {
 }
 
 #[test]
-fn another_genesis_of_the_same_number_is_refused_until_the_old_one_is_forgotten() {
-    let (dir, node, other) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0), PayNode::new(7, 1));
-    pay(dir.path(), &node, 5).unwrap();
-    let refused = Network::contact(dir.path(), &other, None);
-    assert!(matches!(refused, Err(NetworkError::OtherGenesis { .. })));
-    let wanted = Some(smt_types::Digest([1; 32]));
-    assert!(matches!(Network::contact(dir.path(), &node, wanted), Err(NetworkError::Hash { .. })));
-    let away = Network::forget(dir.path(), node.genesis.network).unwrap();
-    assert!(away.join("pin.json").exists());
-    assert_eq!(pay(dir.path(), &other, 5).unwrap().entry.seq(), Seq(0));
-    // A third network of another number has a journal of its own.
-    assert_eq!(pay(dir.path(), &PayNode::new(8, 0), 5).unwrap().entry.seq(), Seq(0));
-}
-
-#[test]
-fn damaged_genesis_file_is_fetched_again_and_checked() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let network = Network::contact(dir.path(), &node, None).unwrap();
-    std::fs::write(network.dir().join("genesis"), b"x").unwrap();
-    assert!(Network::known(dir.path(), network.id()).is_err());
-    assert_eq!(Network::contact(dir.path(), &node, None).unwrap().hash(), network.hash());
-    assert!(Network::by_hash(dir.path(), network.hash()).is_ok());
-}
-
-#[test]
 fn submitting_another_payment_at_a_seq_of_ours_is_refused() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let sent = pay(dir.path(), &node, 5).unwrap();
-    let network = Network::contact(dir.path(), &node, None).unwrap();
-    let sender = Sender::new(&node, &network, payer().public().address());
+    let network = network(dir.path(), &node);
+    let sender = sender(dir.path(), &node, &network);
     let mut other = sent.entry.signed.payment.clone();
     other.amount = Amount(6);
-    let outcome = sender.submit(&other.sign(&payer()), Patience::new(Progress::Final, ONCE));
+    let outcome = block_on(sender.submit(&other.sign(&payer()), Patience::new(Progress::Final, ONCE)));
     assert!(matches!(outcome, Err(SendError::Journal(JournalError::OtherPayment { .. }))));
     // The same bytes again are always fine.
-    assert!(sender.submit(&sent.entry.signed, Patience::new(Progress::Final, ONCE)).is_ok());
+    assert!(block_on(sender.submit(&sent.entry.signed, Patience::new(Progress::Final, ONCE))).is_ok());
     node.assert_one_payment_per_seq();
 }
 
@@ -350,15 +336,15 @@ fn idempotency_key_of_a_void_payment_stays_void() {
 
 #[test]
 fn genesis_file_is_verified_against_the_hash() {
-    let reply = |node: &PayNode| serde_json::json!(smt_wallet::endpoint::Endpoint::genesis(node).unwrap());
+    let reply = |node: &PayNode| serde_json::json!(node.genesis().unwrap());
     let (node, other) = (PayNode::new(7, 0), PayNode::new(7, 1));
-    let hash = smt_wallet::network::genesis_hash(&node.genesis).unwrap();
-    assert_eq!(smt_client::Network::from_reply(&reply(&node), Some(hash)).unwrap().genesis(), &node.genesis);
+    let hash = node.genesis_hash();
+    assert_eq!(Network::from_reply(&reply(&node), Some(hash)).unwrap().genesis(), &node.genesis);
     for field in ["file", "root", "hash"] {
         let mut forged = reply(&node);
         forged[field] = reply(&other)[field].clone();
         for wanted in [None, Some(hash)] {
-            assert_eq!(smt_client::Network::from_reply(&forged, wanted).unwrap_err().kind, "wrong_network", "{field}");
+            assert_eq!(Network::from_reply(&forged, wanted).unwrap_err().kind, "wrong_network", "{field}");
         }
     }
 }

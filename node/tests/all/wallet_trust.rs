@@ -1,19 +1,19 @@
 //! The wallet with a lying endpoint: it never pays twice and never reports an unpaid payment as paid.
 
 use crate::support::net::LONG;
-use crate::support::paynode::{PayNode, payer};
-use crate::wallet_send::run;
-use serde_json::json;
-use smt_api::schema::{self, Account, GenesisReply, History, NodeInfo, Proof, SeqProof, Stage, Submitted, WaitFor};
+use crate::support::paynode::{CallError, PayNode, payer};
+use crate::wallet_send::{network, run, sender};
+use futures::future::BoxFuture;
+use serde_json::{Value, json};
+use smt_api::schema::{Account, Stage, Submitted};
 use smt_api::wire::Decimal;
 use smt_api::{ErrorKind, RpcError};
+use smt_client::Key;
 use smt_client::blocking::block_on;
+use smt_client::endpoint::{Endpoint, Query};
 use smt_client::network::ProofError;
 use smt_client::send::{Patience, Progress, Request, SendError, Sent};
-use smt_types::{Address, Amount, Canonical, NetworkId, PaymentId, Purpose, Seq, ShardAddress, SignedPayment};
-use smt_wallet::endpoint::{Blocking, CallError, Endpoint};
-use smt_wallet::network::{Network, NetworkError};
-use smt_wallet::send::Sender;
+use smt_types::{Address, Amount, Seq, SignedPayment};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -50,33 +50,38 @@ impl<'a> Liar<'a> {
     fn lies(&self) -> bool {
         !self.is_honest.load(Ordering::Relaxed)
     }
-}
 
-impl Endpoint for Liar<'_> {
-    fn node_info(&self) -> Result<NodeInfo, CallError> {
-        self.node.node_info()
+    fn answer(&self, query: Query<'_>) -> Result<Value, CallError> {
+        let forges = self.lies() && !self.has_pruned;
+        match query {
+            Query::Account(address) if self.lies() => {
+                let account = self.node.account(&address.to_string())?;
+                Ok(json!(Account { next_seq: Decimal(account.next_seq.0 + self.ahead), ..account }))
+            }
+            Query::Submit(signed, ..) => Ok(json!(self.submit(signed)?)),
+            Query::Proof(_) | Query::HandOvers(_) if forges => self.forger.answer(query),
+            Query::SeqProof(_) if self.has_pruned => Err(RpcError::new(ErrorKind::Pruned, "not kept").into()),
+            Query::SeqProof(_) if forges => {
+                Ok(json!(self.forger.signed_state().seq(&self.forger.applied()[0].payment.slot())))
+            }
+            Query::Receipt(id) if self.has_pruned && self.node.applied()[0].payment.id() == id => {
+                Err(RpcError::new(ErrorKind::Pruned, "not kept").into())
+            }
+            Query::Receipt(_) if forges => Err(RpcError::new(ErrorKind::UnknownTransaction, "not here").into()),
+            _ => self.node.answer(query),
+        }
     }
-    fn genesis(&self) -> Result<GenesisReply, CallError> {
-        self.node.genesis()
-    }
-    fn account(&self, address: &str) -> Result<Account, CallError> {
-        let account = self.node.account(address)?;
-        let ahead = if self.lies() { self.ahead } else { 0 };
-        Ok(Account { next_seq: Decimal(account.next_seq.0 + ahead), ..account })
-    }
-    fn history(&self, address: &str, before: Option<String>, limit: u32) -> Result<History, CallError> {
-        self.node.history(address, before, limit)
-    }
-    fn submit(&self, signed: &SignedPayment, wait: WaitFor, time: Duration) -> Result<Submitted, CallError> {
+
+    fn submit(&self, signed: &SignedPayment) -> Result<Submitted, CallError> {
         if !self.lies() || (self.has_pruned && signed.payment.seq != Seq(0)) {
-            return self.node.submit(signed, wait, time);
+            return self.node.submit(signed);
         }
         // Whatever the forger's network makes of it, its proofs will show.
         let mut other = signed.payment.clone();
         other.amount = Amount(1);
-        drop(self.forger.submit(&other.sign(&payer()), wait, time));
+        drop(self.forger.submit(&other.sign(&payer())));
         if !self.keeps {
-            self.node.submit(signed, wait, time)?;
+            self.node.submit(signed)?;
         }
         match &self.lie {
             Lie::Error(kind) => Err(RpcError::new(*kind, "sign the payment again at the next seq").into()),
@@ -86,27 +91,15 @@ impl Endpoint for Liar<'_> {
             }
         }
     }
-    fn proof(&self, address: &str) -> Result<Proof, CallError> {
-        if self.lies() && !self.has_pruned { self.forger.proof(address) } else { self.node.proof(address) }
+}
+
+impl Endpoint for Liar<'_> {
+    fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, smt_client::Result<Value>> {
+        Box::pin(async move { Ok(self.answer(query)?) })
     }
-    fn seq_proof(&self, id: PaymentId) -> Result<SeqProof, CallError> {
-        if self.has_pruned {
-            return Err(RpcError::new(ErrorKind::Pruned, "not kept").into());
-        }
-        let forged = || self.forger.signed_state().seq(&self.forger.applied()[0].payment.slot());
-        if self.lies() { Ok(forged()) } else { self.node.seq_proof(id) }
-    }
-    fn hand_overs(&self, shard: ShardAddress) -> Result<schema::HandOvers, CallError> {
-        if self.lies() && !self.has_pruned { self.forger.hand_overs(shard) } else { self.node.hand_overs(shard) }
-    }
-    fn receipt(&self, id: PaymentId) -> Result<Vec<u8>, CallError> {
-        if self.has_pruned && self.node.applied()[0].payment.id() == id {
-            return Err(RpcError::new(ErrorKind::Pruned, "not kept").into());
-        }
-        if self.lies() && !self.has_pruned {
-            return Err(RpcError::new(ErrorKind::UnknownTransaction, "not here").into());
-        }
-        self.node.receipt(id)
+
+    fn fail_over(&self) -> bool {
+        false
     }
 }
 
@@ -114,11 +107,11 @@ fn request(amount: u64) -> Request {
     Request::new(Address([9; 32]), Amount(amount), Vec::new())
 }
 
-/// What `wallet send` does, up to remembering what it has told.
+/// What `wallet send` does in the honest node's network, up to remembering what it has told.
 fn send(dir: &Path, endpoint: &dyn Endpoint, request: &Request, wait: Progress) -> Result<Sent, SendError> {
-    let network = Network::contact(dir, endpoint, None).unwrap();
-    let sender = Sender::new(endpoint, &network, payer().public().address());
-    let outcome = sender.send(&payer(), request, Patience::new(wait, Duration::ZERO));
+    let network = network(dir, &PayNode::new(7, 0));
+    let sender = sender(dir, endpoint, &network);
+    let outcome = block_on(sender.send(&Key::from(payer()), request, Patience::new(wait, Duration::ZERO)));
     let told = match &outcome {
         Ok(sent) => Some(sent.entry.seq()),
         Err(SendError::Dead { seq, .. }) => Some(*seq),
@@ -170,7 +163,8 @@ fn next_seq_counts_once_the_committee_has_signed_it() {
     let liar = Liar { ahead: 2, ..Liar::new(&node, Lie::Error(ErrorKind::Overloaded), true) };
     // A state in which it is so, signed by others than the committee.
     for amount in [1, 2] {
-        send(tempfile::tempdir().unwrap().path(), &liar.forger, &request(amount), Progress::Final).unwrap();
+        run(tempfile::tempdir().unwrap().path(), &liar.forger, &request(amount), Progress::Final, Duration::ZERO)
+            .unwrap();
     }
     let outcome = send(dir.path(), &liar, &request(5), Progress::Final);
     assert!(matches!(outcome, Err(SendError::NextSeq { said: Seq(2), shown: Seq(0) })), "{outcome:?}");
@@ -189,16 +183,15 @@ fn a_committee_that_is_known_to_have_closed_is_not_believed() {
     let elsewhere = send(tempfile::tempdir().unwrap().path(), &thief, &request(1), Progress::Final).unwrap();
     let slot = elsewhere.entry.signed.payment.slot();
     let fate = || {
-        let network = Network::contact(dir.path(), &thief, None).unwrap();
-        block_on(network.fate(&Blocking(&thief), &slot, &json!(thief.signed_state().seq(&slot))))
+        let network = network(dir.path(), &thief);
+        block_on(network.fate(&thief, &slot, &json!(thief.signed_state().seq(&slot))))
     };
     fate().unwrap();
     // A hand-over of another genesis teaches nothing.
     let forger = PayNode::new(7, 1);
     forger.replace_seat();
-    let network = Network::contact(dir.path(), &node, None).unwrap();
-    block_on(network.next_seq(&Blocking(&forger), &slot.payer, &json!(forger.signed_state().account(&slot.payer))))
-        .unwrap_err();
+    let network = network(dir.path(), &node);
+    block_on(network.next_seq(&forger, &slot.payer, &json!(forger.signed_state().account(&slot.payer)))).unwrap_err();
     fate().unwrap();
     // The key was used elsewhere, so the wallet needs a state of the new committee.
     send(tempfile::tempdir().unwrap().path(), &node, &request(2), Progress::Final).unwrap();
@@ -243,7 +236,6 @@ fn seq_that_is_passed_without_a_trace_has_a_way_out() {
 #[test]
 fn equal_payments_at_once_are_as_many_payments() {
     let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    drop(Network::contact(dir.path(), &node, None).unwrap());
     let paid: Vec<Sent> = std::thread::scope(|scope| {
         let pay = || run(dir.path(), &node, &request(5), Progress::Final, LONG).unwrap();
         let commands: Vec<_> = (0..10).map(|_| scope.spawn(pay)).collect();
@@ -252,27 +244,4 @@ fn equal_payments_at_once_are_as_many_payments() {
     assert!(paid.iter().all(|sent| !sent.resumed && sent.paid.is_some()));
     assert_eq!(node.applied().len(), 10);
     node.assert_one_payment_per_seq();
-}
-
-#[test]
-fn network_of_value_is_named_by_its_hash() {
-    let dir = tempfile::tempdir().unwrap();
-    // Its payments would count in the network of value with that number.
-    let mut disguised = PayNode::new(7, 0);
-    disguised.genesis.network = NetworkId(7);
-    let refused = Network::contact(dir.path(), &disguised, None);
-    assert!(matches!(refused, Err(NetworkError::Unnamed(_))), "{refused:?}");
-    let mut node = PayNode::new(7, 0);
-    node.genesis.purpose = Purpose::Value;
-    let refused = Network::contact(dir.path(), &node, None);
-    assert!(matches!(refused, Err(NetworkError::Unnamed(_))), "{refused:?}");
-    let hash = smt_wallet::network::genesis_hash(&node.genesis).unwrap();
-    Network::contact(dir.path(), &node, Some(hash)).unwrap();
-    assert_eq!(Network::contact(dir.path(), &node, None).unwrap().hash(), hash);
-    // Another one of the same number: nobody is told to forget what was paid.
-    let error = Network::contact(dir.path(), &PayNode::new(7, 1), None).unwrap_err().to_string();
-    assert!(!error.contains("forget"), "{error}");
-    let named = tempfile::tempdir().unwrap();
-    Network::pin(named.path(), hash, &node.genesis.to_bytes()).unwrap();
-    Network::contact(named.path(), &node, None).unwrap();
 }

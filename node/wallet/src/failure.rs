@@ -1,13 +1,13 @@
 //! The wallet's errors as outcomes of its commands.
 
-use crate::endpoint::CallError;
 use crate::keystore::KeystoreError;
 use crate::names::NamesError;
 use crate::network::NetworkError;
 use crate::secret::SecretError;
 use serde_json::Value;
 use smt_api::error::ErrorKind;
-use smt_base::output::{Exit, Failure, Reported, chain};
+use smt_base::output::{Exit, Failure, Reported, chain, one_line};
+use smt_client::Error;
 use smt_client::journal::{Journal, JournalError, PlanError};
 use smt_client::network::ProofError;
 use smt_client::send::{SendError, Waits};
@@ -79,17 +79,35 @@ fn journal_failure(error: &JournalError) -> Failure {
     Failure::new(exit, kind, error)
 }
 
-impl From<CallError> for Failure {
-    fn from(error: CallError) -> Failure {
-        let exit = if error.retryable() { Exit::Unfinished } else { Exit::Failed };
-        Failure::new(exit, error.kind(), &error)
+impl IntoFailure for Error {
+    fn into_failure(self) -> Failure {
+        if self.refused {
+            return Failure::foreign(Exit::Failed, &self.kind, &self.message).with("refused", true);
+        }
+        let error = printable(self);
+        Failure::new(if error.retryable { Exit::Unfinished } else { Exit::Failed }, &error.kind, &error)
     }
+}
+
+/// An error of a request, with the kinds that commands use for failed connections, and with the endpoint's texts in one line.
+pub(crate) fn printable(error: Error) -> Error {
+    let cause = error.details.get("cause").filter(|_| error.is(&["unreachable", "wrong_network"]));
+    let (kind, retryable, advice) = match cause.unwrap_or(&error.kind).as_str() {
+        "wrong_network" if cause.is_some() => ("other_genesis", false, "no endpoint serves this network: "),
+        "bad_reply" => ("not_a_node", false, ""),
+        kind if cause.is_some() || ["disconnected", "no_answer"].contains(&kind) => {
+            ("unreachable", true, "no endpoint answers: ")
+        }
+        kind => (kind, error.retryable, ""),
+    };
+    let (kind, message) = (one_line(kind), format!("{advice}{}", one_line(&error.message)));
+    Error { kind, message, retryable, ..error }
 }
 
 impl From<NetworkError> for Failure {
     fn from(error: NetworkError) -> Failure {
         let kind = match error {
-            NetworkError::Call(inner) => return inner.into(),
+            NetworkError::Call(inner) => return inner.into_failure(),
             NetworkError::Pin(inner) => return inner.into_failure(),
             NetworkError::OtherGenesis { .. } | NetworkError::Hash { .. } => "other_genesis",
             NetworkError::Number { .. } => "wrong_network",

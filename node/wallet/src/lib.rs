@@ -6,17 +6,16 @@
 //! | [`phrase`] | recovery phrases, and the keys that follow from them |
 //! | [`network`] | the pinned genesis |
 //! | [`names`] | the user's names for networks, with their endpoints and a default |
-//! | [`endpoint`], [`remote`] | the interface to a node |
-//! | [`send`] | runs the rules of [`smt_client::send`] against such a node |
+//! | [`remote`] | a network's endpoints, behind one connection of [`smt_client`] |
+//! | [`send`] | runs the rules of [`smt_client::send`] over that connection |
 //! | `failure` | the exit code and the advice for each error |
 //!
 //! Invariants: a secret is never on the command line, in the environment, in a message or in an unencrypted file that
-//! the user has not asked for. The rules for payments, the journal and all verification are those of [`smt_client`].
+//! the user has not asked for. The rules for payments, the journal, the failover and all verification are those of [`smt_client`].
 //!
 //! The wallet's directory has `keys/<name>.json`, `networks.json`, `networks/<number>/{pin.json, genesis}` and
 //! `networks/<number>/<address>/…` (see [`smt_client::journal`]). Directories have mode 0700, files 0600.
 
-pub mod endpoint;
 mod failure;
 pub mod keystore;
 pub mod names;

@@ -4,8 +4,7 @@
 //! genesis hash and stores the genesis file. Later, an endpoint with the same number but another genesis is refused: a
 //! payment signed for it would be valid in both networks. [`smt_client::Network`] verifies receipts and proofs against it.
 
-use crate::endpoint::{CallError, Endpoint};
-use smt_api::schema::GenesisReply;
+use smt_api::schema::NodeInfo;
 use smt_base::durable;
 use smt_client::journal::folder::{Pin, network_dir};
 use smt_client::journal::{Journal, JournalError};
@@ -39,7 +38,7 @@ impl Deref for Network {
 pub enum NetworkError {
     /// The endpoint did not answer.
     #[error(transparent)]
-    Call(#[from] CallError),
+    Call(#[from] smt_client::Error),
     /// The endpoint has another genesis than the pinned one.
     #[error(
         "this wallet knows network {network} with genesis {pinned}, but the endpoint has genesis {found}. \
@@ -153,22 +152,22 @@ pub fn read_genesis(bytes: &[u8], wanted: Option<Digest>) -> Result<(Genesis, Di
 }
 
 impl Network {
-    /// The endpoint's network, checked against the pin, or pinned now.
-    ///
-    /// `wanted`: the genesis hash from another source, if the user has one.
-    ///
-    /// # Errors
-    /// [`NetworkError`].
-    pub fn contact(
+    /// The network that an endpoint names in `info`, checked against the pin, or pinned now. `fetch` gets the genesis with a hash.
+    pub(crate) fn contact(
         wallet_dir: &Path,
-        endpoint: &dyn Endpoint,
+        info: &NodeInfo,
         wanted: Option<Digest>,
+        fetch: impl FnOnce(Digest) -> Result<Genesis, NetworkError>,
     ) -> Result<Network, NetworkError> {
-        let (network, dir, hash) = meet(wallet_dir, endpoint, wanted)?;
+        let (network, found) = (NetworkId(info.network), Digest(info.genesis_hash.0));
+        if let Some(wanted) = wanted.filter(|wanted| *wanted != found) {
+            return Err(NetworkError::Hash { found, wanted: wanted.to_string() });
+        }
+        let dir = dir_for(wallet_dir, network, found)?;
         match Network::load(&dir) {
             // The stored file can be fetched again: the pin has its hash.
             Err(NetworkError::Damaged { .. } | NetworkError::Unknown(_)) => {
-                adopt(dir, network, hash, sent_genesis(endpoint.genesis()?, hash)?, wanted.is_some())
+                adopt(dir, network, found, fetch(found)?, wanted.is_some())
             }
             loaded => loaded,
         }
@@ -298,21 +297,6 @@ impl Network {
     }
 }
 
-/// Asks an endpoint for its network and refuses it if the number is pinned to another genesis.
-fn meet(
-    wallet_dir: &Path,
-    endpoint: &dyn Endpoint,
-    wanted: Option<Digest>,
-) -> Result<(NetworkId, PathBuf, Digest), NetworkError> {
-    let info = endpoint.node_info()?;
-    let network = NetworkId(info.network);
-    let found = Digest(info.genesis_hash.0);
-    if let Some(wanted) = wanted.filter(|wanted| *wanted != found) {
-        return Err(NetworkError::Hash { found, wanted: wanted.to_string() });
-    }
-    Ok((network, dir_for(wallet_dir, network, found)?, found))
-}
-
 /// The directory of a network, unless its number is pinned to another genesis.
 fn dir_for(wallet_dir: &Path, network: NetworkId, found: Digest) -> Result<PathBuf, NetworkError> {
     let dir = network_dir(wallet_dir, network);
@@ -329,17 +313,6 @@ fn other_genesis(dir: &Path, network: NetworkId, pinned: Digest, found: Digest) 
         Err(_) => NetworkKind::of_number(network) == NetworkKind::Development,
     };
     NetworkError::OtherGenesis { network, pinned, found: found.to_string(), is_development }
-}
-
-/// The genesis in an endpoint's reply, if it has this hash.
-fn sent_genesis(mut reply: GenesisReply, hash: Digest) -> Result<Genesis, NetworkError> {
-    let file = reply.file.take().ok_or(NetworkError::NoFile)?.0;
-    // The hash binds the reply's root too, which saves building the state of every shard.
-    match smt_client::Network::from_file(&file, &serde_json::json!(reply), Some(hash)) {
-        Ok(verified) => Ok(verified.genesis().clone()),
-        // The long way tells what is wrong.
-        Err(_) => Ok(read_genesis(&file, Some(hash))?.0),
-    }
 }
 
 /// Checks that the genesis of this hash is of this network, stores it and pins the network. `is_named`: whether the user

@@ -1,114 +1,174 @@
-//! A node reached over JSON-RPC.
+//! The endpoints of the network that a command uses, behind one [`Connection`] of the client library.
+//!
+//! A command begins at the first endpoint that is ready, and goes on at the next one if that fails, hangs or is behind. A request tries
+//! each endpoint once, so the user learns at once if none works.
 
-use crate::endpoint::{Blocking, CallError, Endpoint};
+use crate::IntoFailure as _;
 use crate::names::{Named, NetworkName};
-use crate::network::Network;
+use crate::network::{Network, NetworkError};
+use serde_json::json;
+use smt_api::client::DEFAULTS;
 use smt_api::methods::{self, MethodDef};
 use smt_api::schema::{
-    Account, AccountHistory, ByAddress, ById, Empty, GenesisReply, HandOvers, HandOversQuery, History, NetworkKind,
-    NodeInfo, ObjectProofQuery, Proof, Readiness, SeqProof, Stage, SubmitTransaction, Submitted, TIMEOUT_MS_MAX,
-    WaitFor,
+    Account, ByAddress, Empty, Faucet, NetworkKind, NodeInfo, ObjectProofQuery, Readiness, Submitted,
 };
-use smt_api::wire::{Hex32, HexBytes};
-use smt_api::{Client, ClientError, client};
 use smt_base::output::{Exit, Failure};
 use smt_client::blocking::block_on;
-use smt_types::{Address, Canonical, Digest, PaymentId, ShardAddress, SignedPayment, SnapshotHeader};
+use smt_client::{Connection, Error, Key, Round};
+use smt_types::crypto::SecretKey;
+use smt_types::{Address, Digest, Genesis, SnapshotHeader};
+use std::path::Path;
 use std::sync::OnceLock;
-use std::time::Duration;
 
-/// A node reached over JSON-RPC. It is chosen at the first call and then kept, so a command sees one node's state.
+/// The endpoints of a network. The first call connects, so a command that works offline needs none of them.
 #[derive(Clone, Debug)]
 pub struct Remote {
-    target: Target,
-    client: OnceLock<Client>,
-}
-
-#[derive(Clone, Debug)]
-enum Target {
-    /// This URL, or the development network on this machine.
-    Node(Option<String>),
-    Network(NetworkName, Named),
+    name: Option<NetworkName>,
+    genesis_hash: Option<Digest>,
+    /// Without a name, it is empty until the development network on this machine is found.
+    endpoints: OnceLock<Vec<String>>,
+    connection: OnceLock<Connection>,
+    user: OnceLock<Key>,
 }
 
 impl Remote {
     /// The node at `url`, or else the development network on this machine.
     #[must_use]
     pub fn new(url: Option<String>) -> Remote {
-        Remote { target: Target::Node(url.filter(|url| !url.is_empty())), client: OnceLock::new() }
+        let endpoints = url.filter(|url| !url.is_empty()).map_or_else(OnceLock::new, |url| vec![url].into());
+        Remote { name: None, genesis_hash: None, endpoints, connection: OnceLock::new(), user: OnceLock::new() }
     }
 
-    /// A network's first endpoint that is ready, or else the first that answers. Endpoints with another genesis are never used.
+    /// A named network. Endpoints with another genesis are never used.
     #[must_use]
-    pub fn named(name: NetworkName, named: Named) -> Remote {
-        Remote { target: Target::Network(name, named), client: OnceLock::new() }
+    pub fn named(name: NetworkName, Named { genesis_hash, endpoints }: Named) -> Remote {
+        Remote { name: Some(name), genesis_hash: Some(genesis_hash), endpoints: endpoints.into(), ..Remote::new(None) }
     }
 
     /// The network's name, if it was chosen by one.
     #[must_use]
     pub fn name(&self) -> Option<&NetworkName> {
-        if let Target::Network(name, _) = &self.target { Some(name) } else { None }
+        self.name.as_ref()
     }
 
     /// The genesis hash that this name stands for.
     #[must_use]
     pub fn genesis_hash(&self) -> Option<Digest> {
-        if let Target::Network(_, named) = &self.target { Some(named.genesis_hash) } else { None }
+        self.genesis_hash
     }
 
-    /// Whether it is the development network on this machine.
+    /// Whether it still has to look for the development network on this machine.
     #[must_use]
     pub fn is_local(&self) -> bool {
-        matches!(self.target, Target::Node(None))
+        self.endpoints.get().is_none()
     }
 
-    /// The network's first endpoint that is wanted, or else the first that answers.
+    /// A second connection, which begins at the first endpoint that is wanted, or else at the first that answers.
     ///
     /// # Errors
-    /// [`CallError`] if none answers.
-    pub fn preferring(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> Result<Remote, CallError> {
-        Ok(Remote { target: self.target.clone(), client: self.target.choose(is_wanted)?.into() })
+    /// No endpoint answers.
+    pub fn preferring(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> Result<Remote, Failure> {
+        let connection = self.connect(is_wanted).map_err(Error::into_failure)?.into();
+        Ok(Remote { connection, ..self.clone() })
     }
 
-    fn client(&self) -> Result<&Client, CallError> {
-        if let Some(client) = self.client.get() {
-            return Ok(client);
+    /// The connection, with the user's login if there is one.
+    ///
+    /// # Errors
+    /// No endpoint answers.
+    pub fn connection(&self) -> smt_client::Result<Connection> {
+        let connection = match self.connection.get() {
+            Some(connection) => connection,
+            None => {
+                let connection = self.connect(|info| info.readiness == Readiness::Ready)?;
+                self.connection.get_or_init(|| connection)
+            }
+        };
+        Ok(self.user.get().map_or_else(|| connection.clone(), |key| connection.with_login(key)))
+    }
+
+    /// The URL of the endpoint in use.
+    ///
+    /// # Errors
+    /// No endpoint answers.
+    pub fn url(&self) -> Result<&str, Failure> {
+        let endpoints = self.endpoints().map_err(Error::into_failure)?;
+        let index = match self.name {
+            Some(_) => block_on(self.connection().map_err(Error::into_failure)?.endpoint_index())
+                .map_err(Error::into_failure)?,
+            None => 0,
+        };
+        Ok(endpoints.get(index).expect("the connection was made with these endpoints"))
+    }
+
+    /// The endpoint's network, checked against the wallet's pin, or pinned now. From then on, no endpoint of another network is used.
+    ///
+    /// `wanted`: the genesis hash from another source, if the user has one.
+    ///
+    /// # Errors
+    /// [`NetworkError`].
+    pub fn network(&self, wallet_dir: &Path, wanted: Option<Digest>) -> Result<Network, NetworkError> {
+        let info = self.request::<methods::GetNodeInfo>(&Empty {})?;
+        let network = Network::contact(wallet_dir, &info, wanted, |hash| self.genesis(hash))?;
+        self.connection()?.set_network((*network).clone())?;
+        Ok(network)
+    }
+
+    /// Fetches the genesis with this hash.
+    ///
+    /// # Errors
+    /// [`NetworkError::NoFile`], [`NetworkError::Hash`], or the error of the request.
+    pub fn genesis(&self, hash: Digest) -> Result<Genesis, NetworkError> {
+        match block_on(self.connection()?.claimed_network()) {
+            Ok(found) if found.hash() == hash => Ok(found.genesis().clone()),
+            Ok(found) => Err(NetworkError::Hash { found: found.hash(), wanted: hash.to_string() }),
+            Err(error) if error.is(&["no_genesis"]) => Err(NetworkError::NoFile),
+            Err(error) if error.is(&["wrong_network"]) && !error.retryable => {
+                Err(smt_client::Error::new("other_genesis", error.message).into())
+            }
+            Err(error) => Err(error.into()),
         }
-        let client = self.target.choose(|info| info.readiness == Readiness::Ready)?;
-        // If another thread was faster, its client serves as well.
-        Ok(self.client.get_or_init(|| client))
     }
 
-    /// The node's URL.
-    ///
-    /// # Errors
-    /// [`CallError`] if no node was named and none runs here.
-    pub fn url(&self) -> Result<&str, CallError> {
-        self.client().map(Client::url)
+    /// Logs in with `key` whenever an endpoint asks for a login. The first key stays.
+    pub fn log_in(&self, key: &SecretKey) {
+        self.user.get_or_init(|| key.clone().into());
     }
 
-    /// Makes all further calls with a login of `key`.
+    /// Calls a method that is safe to repeat, which is any but the faucet.
     ///
     /// # Errors
-    /// [`CallError`].
-    pub fn log_in(&self, key: &smt_types::crypto::SecretKey, network: &Network) -> Result<(), CallError> {
-        Ok(self.client()?.log_in(key, network.hash())?)
+    /// The last endpoint's error.
+    pub fn call<M: MethodDef>(&self, params: &M::Params) -> Result<M::Reply, Failure> {
+        self.request::<M>(params).map_err(Error::into_failure)
     }
 
-    /// The stage of a payment.
+    /// Asks the faucet for money, and returns its reply. It makes a single attempt, because a second one could be paid too.
     ///
     /// # Errors
-    /// [`CallError`].
-    pub fn stage(&self, id: PaymentId) -> Result<Stage, CallError> {
-        self.call::<methods::GetTransaction>(&ById { id: id.into() }).map(|found| found.stage)
+    /// The endpoint's error.
+    pub fn call_faucet(&self, request: &Faucet) -> Result<Submitted, Failure> {
+        let connection = self.connection().map_err(Error::into_failure)?;
+        let reply =
+            block_on(connection.call(methods::CallFaucet::NAME, &json!(request))).map_err(Error::into_failure)?;
+        let malformed = |_| Failure::text(Exit::Failed, "not_a_node", "the faucet's reply is malformed");
+        serde_json::from_value(reply).map_err(malformed)
     }
 
-    /// Calls any method.
+    /// What the endpoint in use reports about itself.
     ///
     /// # Errors
-    /// [`CallError`].
-    pub fn call<M: MethodDef>(&self, params: &M::Params) -> Result<M::Reply, CallError> {
-        Ok(self.client()?.call::<M>(params)?)
+    /// As [`Remote::call`].
+    pub fn node_info(&self) -> Result<NodeInfo, Failure> {
+        self.call::<methods::GetNodeInfo>(&Empty {})
+    }
+
+    /// An account, according to the endpoint.
+    ///
+    /// # Errors
+    /// As [`Remote::call`].
+    pub fn account(&self, address: &str) -> Result<Account, Failure> {
+        self.call::<methods::GetAccount>(&ByAddress { address: address.into() })
     }
 
     /// The value at `key` of an object's state, proven under the returned header, which the object's committee has signed.
@@ -122,44 +182,37 @@ impl Remote {
         key: &[u8],
     ) -> Result<(Option<Vec<u8>>, SnapshotHeader), Failure> {
         let query = ObjectProofQuery { object: network.show(object).into(), key: key.to_vec().into() };
-        let reply = serde_json::json!(self.call::<methods::GetObjectProof>(&query)?);
-        let proven = block_on(network.object_value(&Blocking(self), object, key, &reply));
+        let reply = json!(self.call::<methods::GetObjectProof>(&query)?);
+        let endpoint = Round::new(&self.connection().map_err(Error::into_failure)?);
+        let proven = block_on(network.object_value(&endpoint, object, key, &reply));
         proven.map_err(|error| Failure::new(Exit::Failed, "proof_refused", &error))
     }
-}
 
-impl Target {
-    fn choose(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> Result<Client, CallError> {
-        let (name, Named { genesis_hash, endpoints }) = match self {
-            Target::Node(url) => return url.as_deref().map_or_else(|| local(&client::DEFAULTS), Ok).map(Client::new),
-            Target::Network(name, named) => (name, named),
-        };
-        let (mut answering, mut reasons, mut may_answer) = (None, Vec::new(), false);
-        for url in endpoints {
-            let client = Client::new(url);
-            match client.call::<methods::GetNodeInfo>(&Empty {}) {
-                Ok(info) if info.genesis_hash.0 != genesis_hash.0 => {
-                    reasons.push(format!(
-                        "{url} serves another network: its genesis is {} instead of {genesis_hash}",
-                        info.genesis_hash
-                    ));
-                }
-                Ok(info) if is_wanted(&info) => return Ok(client),
-                Ok(_) => answering = answering.or(Some(client)),
-                Err(error) => {
-                    may_answer = true;
-                    reasons.push(CallError::from(error).to_string());
-                }
-            }
+    fn request<M: MethodDef>(&self, params: &M::Params) -> smt_client::Result<M::Reply> {
+        block_on(self.connection()?.call_each(M::NAME, &json!(params)))
+    }
+
+    fn endpoints(&self) -> smt_client::Result<&[String]> {
+        if let Some(endpoints) = self.endpoints.get() {
+            return Ok(endpoints);
         }
-        let text = format!("cannot reach network {name}: {}", reasons.join("; "));
-        answering.ok_or_else(|| match (reasons.is_empty(), may_answer) {
-            (true, _) => {
-                CallError::Protocol(format!("network {name} has no endpoint; name one with --network {name} --rpc URL"))
-            }
-            (false, true) => CallError::Transport(text),
-            (false, false) => CallError::OtherGenesis(text),
-        })
+        let url = local(&DEFAULTS)?;
+        Ok(self.endpoints.get_or_init(|| vec![url.to_owned()]))
+    }
+
+    fn connect(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> smt_client::Result<Connection> {
+        let endpoints = self.endpoints()?;
+        if let Some(name) = self.name.as_ref().filter(|_| endpoints.is_empty()) {
+            let text = format!("network {name} has no endpoint; name one with --network {name} --rpc URL");
+            return Err(Error::new("not_a_node", text));
+        }
+        let mut builder = Connection::builder(endpoints);
+        if let Some(hash) = self.genesis_hash {
+            builder = builder.genesis(hash);
+        }
+        let connection = builder.build()?;
+        block_on(connection.prefer(|info| serde_json::from_value(info.clone()).is_ok_and(|info| is_wanted(&info))))?;
+        Ok(connection)
     }
 }
 
@@ -167,70 +220,18 @@ impl Target {
 /// network may use the same ports, but that network is reached only by its name or its URL.
 ///
 /// # Errors
-/// [`CallError::Transport`] if there is none.
-pub fn local<'a>(urls: &[&'a str]) -> Result<&'a str, CallError> {
-    client::last_started(urls, |info| info.kind == NetworkKind::Development).ok_or_else(|| {
-        CallError::Transport(format!(
+/// `unreachable` if there is none.
+pub fn local<'a>(urls: &[&'a str]) -> smt_client::Result<&'a str> {
+    let uptime = |url: &str| {
+        let info = Remote::new(Some(url.to_owned())).node_info().ok()?;
+        (info.kind == NetworkKind::Development).then_some(info.uptime_ms)
+    };
+    let last_started = urls.iter().filter_map(|url| Some((uptime(url)?, *url))).min();
+    last_started.map(|(_, url)| url).ok_or_else(|| {
+        let text = format!(
             "no development network answers at {}; start one with `smt-node dev`, or choose another with --network NAME or --rpc URL",
             urls.join(" or ")
-        ))
+        );
+        Error { retryable: true, ..Error::new("unreachable", text) }
     })
-}
-
-impl From<ClientError> for CallError {
-    fn from(error: ClientError) -> CallError {
-        match error {
-            ClientError::Rpc(error) => CallError::Rpc(error),
-            ClientError::Transport { url, source } => CallError::Transport(format!("no answer from {url}: {source}")),
-            other => CallError::Protocol(other.to_string()),
-        }
-    }
-}
-
-impl Endpoint for Remote {
-    fn node_info(&self) -> Result<NodeInfo, CallError> {
-        self.call::<methods::GetNodeInfo>(&Empty {})
-    }
-
-    fn genesis(&self) -> Result<GenesisReply, CallError> {
-        Ok(self.client()?.genesis()?)
-    }
-
-    fn account(&self, address: &str) -> Result<Account, CallError> {
-        self.call::<methods::GetAccount>(&ByAddress { address: address.into() })
-    }
-
-    fn history(&self, address: &str, before: Option<String>, limit: u32) -> Result<History, CallError> {
-        self.call::<methods::GetAccountHistory>(&AccountHistory {
-            address: address.into(),
-            before,
-            after: None,
-            limit: Some(limit),
-        })
-    }
-
-    fn submit(&self, payment: &SignedPayment, wait: WaitFor, timeout: Duration) -> Result<Submitted, CallError> {
-        let timeout_ms = u32::try_from(timeout.as_millis()).unwrap_or(TIMEOUT_MS_MAX).clamp(1, TIMEOUT_MS_MAX);
-        self.call::<methods::SubmitTransaction>(&SubmitTransaction {
-            payment: HexBytes(payment.to_bytes()),
-            wait: Some(wait),
-            timeout_ms: Some(timeout_ms),
-        })
-    }
-
-    fn proof(&self, address: &str) -> Result<Proof, CallError> {
-        self.call::<methods::GetProof>(&ByAddress { address: address.into() })
-    }
-
-    fn seq_proof(&self, id: PaymentId) -> Result<SeqProof, CallError> {
-        self.call::<methods::GetSeqProof>(&ById { id: id.into() })
-    }
-
-    fn hand_overs(&self, shard: ShardAddress) -> Result<HandOvers, CallError> {
-        self.call::<methods::GetHandOvers>(&HandOversQuery { shard: shard.into() })
-    }
-
-    fn receipt(&self, id: PaymentId) -> Result<Vec<u8>, CallError> {
-        self.call::<methods::GetReceipt>(&ById { id: Hex32(id.0.0) }).map(|reply| reply.receipt.0)
-    }
 }

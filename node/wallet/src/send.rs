@@ -1,20 +1,24 @@
-//! Sends payments for a command: the blocking form of [`smt_client::send::Sender`], with one node.
+//! Sends payments for a command: the blocking form of [`smt_client::send::Sender`], over a command's connection.
 
-use crate::endpoint::{Blocking, Endpoint};
+use crate::failure::printable;
 use crate::network::Network;
-use smt_client::Key;
+use crate::remote::Remote;
+use futures::future::BoxFuture;
+use serde_json::Value;
 use smt_client::blocking::block_on;
+use smt_client::endpoint::{Endpoint, Query};
 use smt_client::journal::{Entry, Journal};
 use smt_client::send::{Patience, Request, SendError, Sent};
+use smt_client::{Key, Round};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, PaymentId, Seq, SignedPayment};
 
 /// An open payment, and what became of it.
 pub type Finished = (Entry, Result<Sent, SendError>);
 
-/// One account's payments in one network, through one endpoint.
+/// One account's payments in one network.
 pub struct Sender<'a> {
-    endpoint: Blocking<'a>,
+    remote: &'a Remote,
     /// The network, pinned.
     pub network: &'a Network,
     /// The account's journal.
@@ -25,8 +29,8 @@ pub struct Sender<'a> {
 impl<'a> Sender<'a> {
     /// The sender for an account.
     #[must_use]
-    pub fn new(endpoint: &'a dyn Endpoint, network: &'a Network, payer: Address) -> Sender<'a> {
-        Sender { endpoint: Blocking(endpoint), network, journal: network.journal(payer), on_resend: |_, _| {} }
+    pub fn new(remote: &'a Remote, network: &'a Network, payer: Address) -> Sender<'a> {
+        Sender { remote, network, journal: network.journal(payer), on_resend: |_, _| {} }
     }
 
     /// Calls `on_resend` with seq and id of each payment that is sent again before a new one.
@@ -40,7 +44,7 @@ impl<'a> Sender<'a> {
     /// # Errors
     /// [`SendError`]; the variants say whether something was signed.
     pub fn send(&self, key: &SecretKey, request: &Request, patience: Patience) -> Result<Sent, SendError> {
-        block_on(self.rules().send(&Key::from(key.clone()), request, patience))
+        block_on(self.rules(&self.endpoint()?).send(&Key::from(key.clone()), request, patience))
     }
 
     /// Records and sends a payment that was signed earlier, here or elsewhere.
@@ -48,7 +52,7 @@ impl<'a> Sender<'a> {
     /// # Errors
     /// [`SendError`].
     pub fn submit(&self, signed: &SignedPayment, patience: Patience) -> Result<Sent, SendError> {
-        block_on(self.rules().submit(signed, patience))
+        block_on(self.rules(&self.endpoint()?).submit(signed, patience))
     }
 
     /// Sends all open payments that no other process is sending.
@@ -56,12 +60,37 @@ impl<'a> Sender<'a> {
     /// # Errors
     /// [`SendError::Journal`].
     pub fn finish(&self, patience: Patience) -> Result<Vec<Finished>, SendError> {
-        block_on(self.rules().finish(patience))
+        block_on(self.rules(&self.endpoint()?).finish(patience))
     }
 
-    fn rules(&self) -> smt_client::send::Sender<'_> {
-        let Sender { endpoint, network, journal, on_resend } = self;
+    fn endpoint(&self) -> Result<Printable, SendError> {
+        let connection = self.remote.connection().map_err(|error| SendError::Call(printable(error)))?;
+        Ok(Printable(Round::new(&connection)))
+    }
+
+    fn rules<'b>(&'b self, endpoint: &'b Printable) -> smt_client::send::Sender<'b> {
+        let Sender { network, journal, on_resend, .. } = self;
         smt_client::send::Sender { endpoint, network, journal: journal.clone(), on_resend }
+    }
+}
+
+/// An endpoint whose errors can become part of a line that the command prints.
+struct Printable(Round);
+
+impl Endpoint for Printable {
+    fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, smt_client::Result<Value>> {
+        Box::pin(async move {
+            let mut reply = self.0.ask(query).await.map_err(printable);
+            // A proxy may answer with a page of its own, and still have passed the payment on.
+            if let (Query::Submit(..), Err(error)) = (query, &mut reply) {
+                error.retryable |= error.is(&["not_a_node"]);
+            }
+            reply
+        })
+    }
+
+    fn fail_over(&self) -> bool {
+        self.0.fail_over()
     }
 }
 

@@ -4,12 +4,10 @@ use super::{Context, account_or_only_key, balance_of};
 use crate::wallet::cli::Faucet;
 use serde_json::json;
 use smt_api::error::ErrorKind;
-use smt_api::methods::CallFaucet;
 use smt_api::schema::{self, TIMEOUT_MS_MAX, WaitFor};
 use smt_api::wire::Decimal;
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_types::NetworkKind;
-use smt_wallet::endpoint::{CallError, Endpoint as _};
 use smt_wallet::names::{self, Named, NetworkName};
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
@@ -32,11 +30,11 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
         wait: Some(WaitFor::Credited),
         timeout_ms: Some(flags.timeout.saturating_mul(1_000).min(TIMEOUT_MS_MAX)),
     };
-    let id = match faucet.call::<CallFaucet>(&request) {
+    let id = match faucet.call_faucet(&request) {
         Ok(paid) => Some(paid.id),
         // The payment goes on, and a second call would count against the limit.
-        Err(CallError::Rpc(error)) if error.kind == ErrorKind::Timeout => None,
-        Err(error) => return Err(error.into()),
+        Err(failure) if failure.kind == ErrorKind::Timeout.word() => None,
+        Err(failure) => return Err(failure),
     };
     // Later commands use this node, which may be a little behind the faucet's.
     loop {

@@ -4,6 +4,8 @@ use super::{Context, network_of, payee_of, payer_seed, read_input, signing_seed}
 use crate::wallet::cli::{Send, Sign, Submit, Sum, Until, Wait, What};
 use serde_json::json;
 use smt_api::error::ErrorKind;
+use smt_api::methods::GetTransaction;
+use smt_api::schema::ById;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, say};
 use smt_client::blocking::block_on;
@@ -13,7 +15,6 @@ use smt_genesis::{LightKey, Trust};
 use smt_types::crypto::SecretKey;
 use smt_types::payment::MAX_PAYMENT_BYTES;
 use smt_types::{Address, Amount, Bounded, Canonical, NetworkId, NetworkKind, Payment, PaymentId, Seq, SignedPayment};
-use smt_wallet::endpoint::Endpoint;
 use smt_wallet::keystore::KeyName;
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
@@ -69,7 +70,8 @@ fn until_proven(context: &Context, until: &Until, patience: Patience, sent: Sent
         }
         std::thread::sleep(POLL);
         // An endpoint that does not answer may do so before the deadline.
-        stage = context.remote.stage(id).ok().and_then(|stage| Progress::parse(stage.word())).unwrap_or(stage);
+        let found = context.remote.call::<GetTransaction>(&ById { id: id.into() });
+        stage = found.ok().and_then(|found| Progress::parse(found.stage.word())).unwrap_or(stage);
     }
     Ok(Sent { stage, ..sent })
 }

@@ -3,19 +3,19 @@
 use super::{Context, memo_text, read_input, write_out};
 use crate::wallet::cli::{FetchGenesis, FetchReceipt, Forget, VerifyReceipt};
 use serde_json::json;
-use smt_api::schema::Stage;
+use smt_api::methods::GetReceipt;
+use smt_api::schema::{ById, Stage};
 use smt_base::output::{Exit, Failure, Report};
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
 use smt_types::{Canonical, Digest, Genesis, NetworkId, PaymentId};
 use smt_wallet::IntoFailure;
-use smt_wallet::endpoint::Endpoint;
 use smt_wallet::network::{self, Network};
 
 pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let id = PaymentId(flags.id);
-    let bytes = context.remote.receipt(id)?;
+    let bytes = context.remote.call::<GetReceipt>(&ById { id: id.into() })?.receipt.0;
     let (_, shown) = network.verify(&bytes).map_err(IntoFailure::into_failure)?;
     if shown.id() != id {
         return Err(Failure::text(

@@ -4,7 +4,8 @@ use super::{Context, account_of, account_or_only_key, memo_text};
 use crate::wallet::cli::{Balance, History};
 use serde_json::{Value, json};
 use smt_api::error::ErrorKind;
-use smt_api::schema::{Direction, HistoryEntry, Stage};
+use smt_api::methods::GetAccountHistory;
+use smt_api::schema::{AccountHistory, Direction, HistoryEntry, Stage};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_base::output::{Failure, Report};
 use smt_client::journal::State;
@@ -12,7 +13,6 @@ use smt_client::network::ProofError;
 use smt_types::receipt::MAX_RECEIPT_BYTES;
 use smt_types::{Address, Amount, Canonical, PaymentId, Receipt, Seq};
 use smt_wallet::IntoFailure;
-use smt_wallet::endpoint::{CallError, Endpoint};
 use smt_wallet::keystore::Keystore;
 use smt_wallet::network::Network;
 
@@ -45,12 +45,12 @@ pub(super) fn one_balance(
     let text = network.show(address);
     let account = match context.remote.account(&text) {
         Ok(account) => account,
-        Err(CallError::Rpc(error)) if error.kind == ErrorKind::UnknownAccount => {
+        Err(failure) if failure.kind == ErrorKind::UnknownAccount.word() => {
             let value = json!({ "account": label, "address": text, "balance": "0", "incoming": "0", "next_seq": "0",
                 "known": false });
             return Ok((format!("{label}  0  (no public payment yet; see also `wallet private balance`)"), value));
         }
-        Err(error) => return Err(error.into()),
+        Err(failure) => return Err(failure),
     };
     // The list is bounded, and each amount is below 2^64: the sum fits.
     let incoming: u128 = account.incoming.iter().map(|payment| u128::from(payment.amount.0)).sum();
@@ -74,12 +74,14 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
     let address = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
     let text = network.show(&address);
     let (is_newest, limit) = (flags.before.is_none(), usize::try_from(flags.limit).unwrap_or(usize::MAX));
-    let mut page = match context.remote.history(&text, flags.before, flags.limit) {
+    let query =
+        AccountHistory { address: text.as_str().into(), before: flags.before, after: None, limit: Some(flags.limit) };
+    let mut page = match context.remote.call::<GetAccountHistory>(&query) {
         Ok(page) => page,
-        Err(CallError::Rpc(error)) if error.kind == ErrorKind::UnknownAccount => {
+        Err(failure) if failure.kind == ErrorKind::UnknownAccount.word() => {
             smt_api::schema::History { entries: Vec::new(), next: None, first_epoch: None }
         }
-        Err(error) => return Err(error.into()),
+        Err(failure) => return Err(failure),
     };
     let mut open = Vec::new();
     if is_newest {

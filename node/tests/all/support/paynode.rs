@@ -1,14 +1,13 @@
-//! A node for the wallet's tests: one shard with three real keys that applies payments at once, returns real receipts,
+//! A node for tests of payments: one shard with three real keys that applies payments at once, returns real receipts,
 //! and simulates faults. It remembers all payments it has received, for [`PayNode::assert_one_payment_per_seq`].
 
-use rustls::pki_types::pem::PemObject as _;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::{ServerConfig, ServerConnection, StreamOwned};
+use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use smt_api::describe::Describe;
-use smt_api::schema::{self, Account, GenesisReply, History, NodeInfo, Stage, Submitted, WaitFor};
+use smt_api::schema::{self, Account, GenesisReply, History, NodeInfo, Stage, Submitted};
 use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_api::{ErrorKind, RpcError};
+use smt_client::endpoint::{Endpoint, Query};
 use smt_genesis::plan::DEVELOPMENT_NUMBERS;
 use smt_ledger::history::{Entry, Fate, SeqProof, Transactions, commitment};
 use smt_ledger::{AccountProof, StateParts};
@@ -24,12 +23,33 @@ use smt_types::{
     Lamport, NetworkId, Payment, PaymentId, Receipt, ReplicaIndex, ReplicaKeys, Seq, ShardAddress, Signature,
     SignedPayment, Slot, SnapshotHeader,
 };
-use smt_wallet::endpoint::{CallError, Endpoint};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::io::{Read, Write};
-use std::net::{TcpListener, TcpStream};
-use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::Duration;
+use std::sync::{Mutex, MutexGuard};
+
+/// Why a call has no result.
+#[derive(Debug)]
+pub enum CallError {
+    /// The request or its reply is lost.
+    Lost,
+    /// The node's error.
+    Rpc(RpcError),
+}
+
+impl From<RpcError> for CallError {
+    fn from(error: RpcError) -> CallError {
+        CallError::Rpc(error)
+    }
+}
+
+impl From<CallError> for smt_client::Error {
+    fn from(error: CallError) -> smt_client::Error {
+        let CallError::Rpc(RpcError { kind, message, retryable, stage, details }) = error else {
+            return smt_client::Error { retryable: true, ..smt_client::Error::new("disconnected", "no answer") };
+        };
+        let stage = stage.map(|stage| stage.word().to_owned());
+        smt_client::Error { retryable, details, stage, ..smt_client::Error::new(kind.word(), message) }
+    }
+}
 
 /// What goes wrong with one submit call.
 #[derive(Clone, Debug)]
@@ -341,9 +361,15 @@ fn jub(key: &SecretKey) -> JubSecretKey {
     JubSecretKey::from_seed(*key.public().as_bytes())
 }
 
-impl Endpoint for PayNode {
+/// The methods of a node.
+impl PayNode {
+    pub fn genesis_hash(&self) -> Digest {
+        let state = smt_ledger::GenesisState::build(&self.genesis, &self.genesis.check().unwrap()).unwrap();
+        smt_genesis::network::genesis_hash(&self.genesis, &state).unwrap()
+    }
+
     fn node_info(&self) -> Result<NodeInfo, CallError> {
-        let hash = smt_wallet::network::genesis_hash(&self.genesis).unwrap();
+        let hash = self.genesis_hash();
         let (mut state, like) = (self.state(), example::<NodeInfo>());
         let mut info = NodeInfo {
             level: self.genesis.level,
@@ -361,8 +387,8 @@ impl Endpoint for PayNode {
         Ok(info)
     }
 
-    fn genesis(&self) -> Result<GenesisReply, CallError> {
-        let hash = smt_wallet::network::genesis_hash(&self.genesis).unwrap();
+    pub fn genesis(&self) -> Result<GenesisReply, CallError> {
+        let hash = self.genesis_hash();
         let reply: GenesisReply = example();
         let state = smt_ledger::GenesisState::build(&self.genesis, &self.genesis.check().unwrap()).unwrap();
         let key = smt_genesis::LightKey::of(&self.genesis).unwrap();
@@ -375,7 +401,7 @@ impl Endpoint for PayNode {
         })
     }
 
-    fn account(&self, address: &str) -> Result<Account, CallError> {
+    pub fn account(&self, address: &str) -> Result<Account, CallError> {
         let (_, address) = Address::parse(address).map_err(|e| RpcError::new(ErrorKind::BadAddress, e.to_string()))?;
         let state = self.state();
         let Some(balance) = state.balances.get(&address) else {
@@ -391,14 +417,14 @@ impl Endpoint for PayNode {
         })
     }
 
-    fn history(&self, _: &str, _: Option<String>, _: u32) -> Result<History, CallError> {
+    fn history(&self) -> Result<History, CallError> {
         Ok(History { entries: Vec::new(), next: None, first_epoch: None })
     }
 
-    fn submit(&self, signed: &SignedPayment, _: WaitFor, _: Duration) -> Result<Submitted, CallError> {
+    pub fn submit(&self, signed: &SignedPayment) -> Result<Submitted, CallError> {
         let fault = self.state().faults.pop_front();
         if matches!(fault, Some(Fault::LoseRequest)) {
-            return Err(CallError::Transport("no answer".into()));
+            return Err(CallError::Lost);
         }
         self.state().shown.push(signed.clone());
         if let Some(Fault::Answer(error)) = fault {
@@ -410,7 +436,7 @@ impl Endpoint for PayNode {
         }
         let mut answer = self.take(signed)?;
         match fault {
-            Some(Fault::LoseReply) => return Err(CallError::Transport("connection closed".into())),
+            Some(Fault::LoseReply) => return Err(CallError::Lost),
             Some(Fault::Only(stage)) => {
                 return Err(RpcError::new(ErrorKind::Timeout, "waited").at_stage(stage).into());
             }
@@ -450,96 +476,49 @@ impl Endpoint for PayNode {
             None => Err(RpcError::new(ErrorKind::UnknownTransaction, "not here").into()),
         }
     }
+
+    /// Answers a request of the client library.
+    pub fn answer(&self, query: Query<'_>) -> Result<Value, CallError> {
+        Ok(match query {
+            Query::Account(address) => json!(self.account(&address.to_string())?),
+            Query::Submit(signed, ..) => json!(self.submit(signed)?),
+            Query::Receipt(id) => json!({ "receipt": hex::encode(self.receipt(id)?) }),
+            Query::Proof(address) => json!(self.proof(&address.to_string())?),
+            Query::SeqProof(id) => json!(self.seq_proof(id)?),
+            Query::HandOvers(shard) => json!(self.hand_overs(shard)?),
+        })
+    }
+
+    /// Answers a JSON-RPC call.
+    pub fn call(&self, method: &str, params: &Value) -> Result<Value, CallError> {
+        let text = |name: &str| params[name].as_str().unwrap_or_default().to_owned();
+        let id = || PaymentId(smt_types::Digest::from_hex(&text("id")).unwrap());
+        Ok(match method {
+            "smt_nodeInfo" => json!(self.node_info()?),
+            "smt_getGenesis" => json!(self.genesis()?),
+            "smt_getAccount" => json!(self.account(&text("address"))?),
+            "smt_getAccountHistory" => json!(self.history()?),
+            "smt_getProof" => json!(self.proof(&text("address"))?),
+            "smt_getSeqProof" => json!(self.seq_proof(id())?),
+            "smt_faucet" => json!(self.give(&serde_json::from_value(params.clone()).unwrap())?),
+            "smt_getReceipt" => json!({ "receipt": hex::encode(self.receipt(id())?) }),
+            "smt_submitTransaction" => {
+                let bytes = hex::decode(text("payment")).unwrap();
+                let signed = SignedPayment::from_bytes(&bytes, 1_000)
+                    .map_err(|error| RpcError::new(ErrorKind::BadEncoding, error.to_string()))?;
+                json!(self.submit(&signed)?)
+            }
+            other => return Err(RpcError::new(ErrorKind::UnknownMethod, other).into()),
+        })
+    }
 }
 
-/// Serves a node over HTTP on a free port until the process ends; answers the URL.
-pub fn serve(node: &Arc<PayNode>) -> String {
-    format!("http://127.0.0.1:{}", listen(node, |stream| stream))
-}
+impl Endpoint for PayNode {
+    fn ask<'a>(&'a self, query: Query<'a>) -> BoxFuture<'a, smt_client::Result<Value>> {
+        Box::pin(async move { Ok(self.answer(query)?) })
+    }
 
-/// The same over HTTPS, with a certificate for localhost of the authority in `tests/vectors/tls/ca.pem`.
-pub fn serve_tls(node: &Arc<PayNode>) -> String {
-    let certificate = CertificateDer::from_pem_slice(include_bytes!("../../vectors/tls/server.pem")).unwrap();
-    let key = PrivateKeyDer::from_pem_slice(include_bytes!("../../vectors/tls/server.key")).unwrap();
-    let config = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
-        .with_safe_default_protocol_versions()
-        .unwrap()
-        .with_no_client_auth()
-        .with_single_cert(vec![certificate], key)
-        .unwrap();
-    let config = Arc::new(config);
-    let secured = move |stream| StreamOwned::new(ServerConnection::new(config.clone()).unwrap(), stream);
-    format!("https://localhost:{}", listen(node, secured))
-}
-
-fn listen<S: Read + Write>(node: &Arc<PayNode>, open: impl Fn(TcpStream) -> S + Clone + Send + 'static) -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let port = listener.local_addr().unwrap().port();
-    let node = Arc::clone(node);
-    std::thread::spawn(move || {
-        for stream in listener.incoming().flatten() {
-            let (node, open) = (Arc::clone(&node), open.clone());
-            std::thread::spawn(move || drop(answer(&node, open(stream))));
-        }
-    });
-    port
-}
-
-fn answer(node: &PayNode, mut stream: impl Read + Write) -> std::io::Result<()> {
-    let (mut bytes, mut chunk) = (Vec::new(), [0u8; 4096]);
-    let body = loop {
-        let got = stream.read(&mut chunk)?;
-        if got == 0 {
-            return Ok(());
-        }
-        bytes.extend_from_slice(&chunk[..got]);
-        let text = String::from_utf8_lossy(&bytes).into_owned();
-        let Some((head, body)) = text.split_once("\r\n\r\n") else {
-            continue;
-        };
-        let length = head
-            .lines()
-            .find_map(|line| line.to_ascii_lowercase().strip_prefix("content-length:")?.trim().parse().ok());
-        if body.len() >= length.unwrap_or(0usize) {
-            break body.to_owned();
-        }
-    };
-    let request: Value = serde_json::from_str(&body).unwrap();
-    let outcome = call(node, request["method"].as_str().unwrap(), &request["params"]);
-    let reply = match outcome {
-        Ok(result) => json!({ "jsonrpc": "2.0", "id": request["id"], "result": result }),
-        Err(CallError::Rpc(error)) => {
-            json!({ "jsonrpc": "2.0", "id": request["id"], "error": error })
-        }
-        // The connection closes without a word.
-        Err(_) => return Ok(()),
-    };
-    let text = reply.to_string();
-    write!(
-        stream,
-        "HTTP/1.1 200 OK\r\ncontent-type: application/json\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{text}",
-        text.len()
-    )
-}
-
-fn call(node: &PayNode, method: &str, params: &Value) -> Result<Value, CallError> {
-    let text = |name: &str| params[name].as_str().unwrap_or_default().to_owned();
-    let id = || PaymentId(smt_types::Digest::from_hex(&text("id")).unwrap());
-    Ok(match method {
-        "smt_nodeInfo" => json!(node.node_info()?),
-        "smt_getGenesis" => json!(node.genesis()?),
-        "smt_getAccount" => json!(node.account(&text("address"))?),
-        "smt_getAccountHistory" => json!(node.history("", None, 1)?),
-        "smt_getProof" => json!(node.proof(&text("address"))?),
-        "smt_getSeqProof" => json!(node.seq_proof(id())?),
-        "smt_faucet" => json!(node.give(&serde_json::from_value(params.clone()).unwrap())?),
-        "smt_getReceipt" => json!({ "receipt": hex::encode(node.receipt(id())?) }),
-        "smt_submitTransaction" => {
-            let bytes = hex::decode(text("payment")).unwrap();
-            let signed = SignedPayment::from_bytes(&bytes, 1_000)
-                .map_err(|error| RpcError::new(ErrorKind::BadEncoding, error.to_string()))?;
-            json!(node.submit(&signed, WaitFor::Final, Duration::ZERO)?)
-        }
-        other => return Err(RpcError::new(ErrorKind::UnknownMethod, other).into()),
-    })
+    fn fail_over(&self) -> bool {
+        false
+    }
 }
