@@ -83,5 +83,3 @@ mod wallet_names;
 mod wallet_network;
 mod wallet_pins;
 mod wallet_private;
-mod wallet_send;
-mod wallet_trust;

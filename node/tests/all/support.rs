@@ -4,6 +4,8 @@ pub mod dropsync;
 pub mod join;
 pub mod load;
 pub mod net;
+#[path = "../../../sdk/rust/tests/all/paynode.rs"]
+#[expect(dead_code, reason = "the tests of the client library use the rest")]
 pub mod paynode;
 pub mod preload;
 pub mod prover;

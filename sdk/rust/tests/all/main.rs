@@ -2,5 +2,9 @@
 
 mod calls;
 mod connections;
+mod payments;
+#[expect(dead_code, reason = "the tests of the commands use the rest")]
+mod paynode;
 mod stand_in;
+mod trust;
 mod watches;

@@ -1,8 +1,8 @@
 //! Payments despite faults: whatever the endpoint does, the wallet never signs two payments with one seq, and reports a
 //! payment as paid only with a receipt.
 
-use crate::support::net::LONG;
-use crate::support::paynode::{Fault, PayNode, payer};
+use crate::paynode::{Fault, PayNode, payer};
+use crate::stand_in::LONG;
 use proptest::prelude::*;
 use smt_api::schema::Stage;
 use smt_api::{ErrorKind, RpcError};

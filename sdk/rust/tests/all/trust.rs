@@ -1,8 +1,8 @@
 //! The wallet with a lying endpoint: it never pays twice and never reports an unpaid payment as paid.
 
-use crate::support::net::LONG;
-use crate::support::paynode::{CallError, PayNode, payer};
-use crate::wallet_send::{network, run, sender};
+use crate::payments::{network, run, sender};
+use crate::paynode::{CallError, PayNode, payer};
+use crate::stand_in::LONG;
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use smt_api::schema::{Account, Stage, Submitted};
