@@ -10,6 +10,8 @@
 //! and is submitted again until a cut has used its seq. So whatever crashes or lies, the faucet signs no seq twice and pays no more than its
 //! limits. It serves only the node's own clients, because a forwarded call would hide who is asking.
 
+pub(crate) mod service;
+
 mod book;
 
 use book::{Book, Funds, Wish};

@@ -1,4 +1,4 @@
-//! The tables behind live queries. They know neither the replica nor the network; [`methods`](crate::methods) feeds them.
+//! The tables behind live queries. They know neither the replica nor the network; `subscriptions` feeds them.
 //!
 //! | module | purpose |
 //! | --- | --- |

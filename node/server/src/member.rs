@@ -7,10 +7,13 @@
 //! spawns, and the commands are compiled without optimisation.
 
 use crate::faucet::Faucet;
+use crate::forwarder as forward;
 use crate::http::server::{Listener, Server};
-use crate::methods::local::proof_exchange::keep_up;
-use crate::methods::local::watch;
-use crate::methods::{Local, NodeBackend, forward, prune};
+use crate::payments::accounts::Local;
+use crate::proofs::exchange::keep_up;
+use crate::router::NodeBackend;
+use crate::tasks::disk as watch;
+use crate::tasks::prune;
 use futures::future::BoxFuture;
 use smt_api::backend::Health;
 use smt_api::config::RpcConfig;

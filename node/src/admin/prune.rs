@@ -14,7 +14,7 @@ use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::{Ledger as _, archive};
 use smt_genesis::network_of;
 use smt_ledger::ShardLedger;
-use smt_server::methods::prune::slice;
+use smt_server::tasks::prune::slice;
 use smt_store::disk::Disk;
 use smt_store::{Durability, Examined, Store, StoreContext};
 use smt_types::message::NodeId;

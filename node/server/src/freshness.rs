@@ -1,0 +1,85 @@
+//! Decides whether this node's state is recent enough to serve. Reads, subscriptions and `/readyz` all use this rule.
+//!
+//! A shard makes a cut every epoch, so the age of the newest cut that a node has executed tells how much it may have missed. Each way to
+//! measure that age can come out too low, so the highest counts:
+//!
+//! | measure | too low if |
+//! | --- | --- |
+//! | time since the cut was executed here, by the monotonic clock | the node replays old cuts |
+//! | time since the cut's stamp, by the median of the peers' clocks | that median is slow or not known yet, or stamps run ahead |
+//! | length of the later epochs that a quorum has certified | nobody has sent their headers |
+//!
+//! Only the stamp can make a cut look too old: if this clock is fast, until it has been compared with the peers'.
+//! After a start, a node also needs a cut that was made since, because its store may be of any age.
+
+pub(crate) mod guard;
+
+use smt_api::methods::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS};
+use smt_replica::gauges::Pulse;
+
+/// Why a node is behind.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Behind {
+    #[error("it has not caught up with its shard since its start")]
+    Starting,
+    #[error("it is catching up, and its newest cut is {seconds} s old")]
+    Replaying { seconds: u64 },
+    #[error("it has seen no cut of its shard for {seconds} s")]
+    NoCuts { seconds: u64 },
+}
+
+impl Behind {
+    /// `now_us`: the time by the peers' clocks, as far as it is known.
+    pub(crate) fn judge(pulse: &Pulse, now_us: u64, epoch_us: u64) -> Option<Behind> {
+        let age_max_us = epoch_us.saturating_mul(CUT_AGE_EPOCHS).max(CUT_AGE_SECONDS.saturating_mul(1_000_000));
+        let stamp_age_us = now_us.saturating_sub(pulse.cut_us);
+        let age_us = stamp_age_us.max(pulse.behind.saturating_mul(epoch_us));
+        if pulse.idle_us() > age_max_us {
+            Some(Behind::NoCuts { seconds: pulse.idle_us() / 1_000_000 })
+        } else if pulse.since_cut_us.is_none() || stamp_age_us > pulse.uptime_us {
+            Some(Behind::Starting)
+        } else {
+            (age_us > age_max_us).then_some(Behind::Replaying { seconds: age_us / 1_000_000 })
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_highest_measure_of_age_counts() {
+        const SECOND: u64 = 1_000_000;
+        const NOW: u64 = 1_000_000;
+        let (starting, replaying) = (Some(Behind::Starting), |seconds| Some(Behind::Replaying { seconds }));
+        let no_cuts = |seconds| Some(Behind::NoCuts { seconds });
+        // Seconds: uptime, since the cut was executed, its stamp. Then epochs known to be missing, and the epoch in milliseconds.
+        let cases = [
+            ("in step", 100, Some(1), NOW - 1, 0, 1_000, None),
+            ("at the limit", 100, Some(10), NOW - 10, 0, 1_000, None),
+            ("cut off", 100, Some(11), NOW - 11, 0, 1_000, no_cuts(11)),
+            ("cut off, with a slow clock", 100, Some(11), NOW + 3_600, 0, 1_000, no_cuts(11)),
+            ("short epochs on a busy machine", 100, Some(4), NOW - 9, 90, 100, None),
+            ("long epochs", 1_000, Some(299), NOW - 299, 0, 60_000, None),
+            ("long epochs, cut off", 1_000, Some(301), NOW - 301, 0, 60_000, no_cuts(301)),
+            ("replays after a pause", 100, Some(0), NOW - 30, 0, 1_000, replaying(30)),
+            ("replays with a slow clock", 100, Some(0), NOW + 3_600, 30, 1_000, replaying(30)),
+            ("only the stored cut", 1, None, NOW - 2, 0, 1_000, starting),
+            ("only the stored cut, with a slow clock", 1, None, NOW + 3_600, 0, 1_000, starting),
+            ("replays a cut from before its start", 1, Some(0), NOW - 6, 0, 1_000, starting),
+            ("has a cut from after its start", 2, Some(0), NOW - 1, 0, 1_000, None),
+            ("started alone", 11, None, NOW - 20, 0, 1_000, no_cuts(11)),
+        ];
+        for (case, uptime, since_cut, stamp, behind, epoch_ms, expected) in cases {
+            let pulse = Pulse {
+                uptime_us: uptime * SECOND,
+                since_cut_us: since_cut.map(|seconds: u64| seconds * SECOND),
+                cut_us: stamp * SECOND,
+                behind,
+                ..Pulse::default()
+            };
+            assert_eq!(Behind::judge(&pulse, NOW * SECOND, epoch_ms * 1_000), expected, "{case}");
+        }
+    }
+}

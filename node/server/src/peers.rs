@@ -1,0 +1,3 @@
+//! Serves the requests of other nodes.
+
+pub(crate) mod state;

@@ -1,0 +1,351 @@
+//! Serves global cuts, triangle by triangle, and the headers that they are made of.
+//!
+//! A replica knows the triangles that contain it. To reach another one, the node walks down from a known triangle. It requests the three
+//! parts of the next triangle from replicas inside it, and accepts them once two replicas agree and the parts combine to the known
+//! summary. An accepted result never changes, so it is cached.
+
+use crate::convert;
+use crate::forwarder::witnesses::Enough;
+use crate::payments::accounts::Local;
+use crate::router::{NodeBackend, QUESTION};
+use futures::future::join_all;
+use smt_api::convert::header_signatures;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::{GetGlobalCut, GetHandOvers, GetSnapshot, MethodDef as _};
+use smt_api::schema;
+use smt_api::wire::{Decimal, Hex32, HexBytes};
+use smt_consensus::archive;
+use smt_consensus::topology::district;
+use smt_hierarchy::{Summary, is_in};
+use smt_replica::folded::Fold;
+use smt_types::header::CertifiedHeader;
+use smt_types::hierarchy::is_ahead;
+use smt_types::message::MAX_MESSAGE_BYTES;
+use smt_types::{Canonical as _, Epoch, RealChecker, ShardAddress, SnapshotHeader, Succession};
+use std::time::Duration;
+
+/// Longest canonical summary: nine levels.
+const SUMMARY_BYTES_MAX: usize = 1024;
+
+/// A round that ended this long ago is *old*: a replica that has fetched its state since may lack its headers. Microseconds.
+const OLD_ROUND_US: u64 = 30_000_000;
+
+/// Shards of a triangle that are asked for its parts.
+const ASKED_MAX: usize = 3;
+
+fn part(summary: &Summary) -> schema::Part {
+    schema::Part {
+        triangle: summary.triangle.into(),
+        round: Decimal(summary.round),
+        root: Hex32(*summary.root.as_bytes()),
+        epoch: Decimal(summary.epoch.0),
+        supply: Decimal(summary.supply),
+        in_flight: Decimal(summary.in_flight),
+        early: Decimal(summary.early),
+        open: summary.open,
+        time_us: Decimal(summary.dense.time_us),
+        record: HexBytes(summary.to_bytes()),
+    }
+}
+
+/// The triangle that a request names; by default the whole network.
+fn triangle(params: &schema::GlobalCutQuery, level: u8) -> Result<ShardAddress, RpcError> {
+    let Some(word) = &params.triangle else { return Ok(ShardAddress::ROOT) };
+    let parsed = word.0.parse::<ShardAddress>();
+    let triangle = parsed.map_err(|error| RpcError::new(ErrorKind::UnknownShard, error.to_string()))?;
+    match triangle.level() {
+        own if own > level => {
+            let text = format!("there is no triangle {triangle}: shards of this network have {level} trits");
+            Err(RpcError::new(ErrorKind::UnknownShard, text))
+        }
+        own if own == level && level > 0 => {
+            let text = format!("{triangle} is a single shard: smt_getSnapshot has its header of a round");
+            Err(RpcError::new(ErrorKind::InvalidParams, text))
+        }
+        _ => Ok(triangle),
+    }
+}
+
+impl Local {
+    fn cut_reply(&self, (summary, parts): &Fold) -> schema::GlobalCut {
+        schema::GlobalCut {
+            round: Decimal(summary.round),
+            end_us: Decimal(self.handle.folded().end_us(summary.round)),
+            root: Hex32(*summary.root.as_bytes()),
+            epoch: Decimal(summary.epoch.0),
+            supply: Decimal(summary.supply),
+            in_flight: Decimal(summary.in_flight),
+            early: Decimal(summary.early),
+            open: summary.open,
+            parts: parts.iter().map(part).collect(),
+        }
+    }
+
+    fn known(&self, params: &schema::GlobalCutQuery, triangle: ShardAddress) -> Result<Fold, RpcError> {
+        let folded = self.handle.folded();
+        let round = params.round.map(|round| round.0).or_else(|| Some(folded.cut()?.round));
+        let found = round.and_then(|round| folded.triangle(round, triangle));
+        found.ok_or_else(|| RpcError::new(ErrorKind::NotYet, "there is no cut of that round yet, or no longer"))
+    }
+
+    /// A triangle in a round, if this replica has folded it.
+    pub(crate) async fn get_global_cut(&self, params: schema::GlobalCutQuery) -> Result<schema::GlobalCut, RpcError> {
+        let triangle = triangle(&params, self.view.genesis.level)?;
+        Ok(self.cut_reply(&self.known(&params, triangle)?))
+    }
+
+    /// The newest certified header of a shard here that was stamped before a round ended. Of the own shard, `None` while
+    /// another one may be on its way, or this node may have missed it. A shard that has stopped stands with its last one, and one whose time
+    /// is ahead with the header that this replica has folded.
+    pub(crate) fn snapshot_of_round(&self, shard: ShardAddress, round: u64) -> Option<CertifiedHeader> {
+        if let Some(epoch) = self.handle.folded().epoch_ahead(round, shard) {
+            return self.certified(shard, epoch);
+        }
+        let reader = self.committed();
+        let from = |epoch: u64| archive::headers(&reader, shard, Epoch(epoch), 1).pop();
+        let end_us = self.handle.folded().end_us(round);
+        let is_own = shard == self.handle.node().shard;
+        let newest = || archive::newest_of(&reader, shard).map_or(0, |epoch| epoch.0);
+        // Stamps ascend with epochs.
+        let (mut found, mut first, mut last) = (None, 0, if is_own { self.handle.status().epoch } else { newest() });
+        while first <= last {
+            let middle = first.midpoint(last);
+            match from(middle).filter(|certified| certified.header.dense.time_us <= end_us) {
+                // Another shard can sign any epoch, and the search would not get past this one.
+                Some(certified) if certified.header.epoch.0 == u64::MAX => return Some(certified),
+                Some(certified) => (first, found) = (certified.header.epoch.0.saturating_add(1), Some(certified)),
+                None if middle == 0 => break,
+                None => last = middle.saturating_sub(1),
+            }
+        }
+        let patience_us = u64::from(self.view.genesis.epoch_ms).saturating_mul(2_000).max(1_000_000);
+        // Others are asked only when the shard itself does not answer.
+        let has_waited = || self.view.clock.now() > end_us.saturating_add(patience_us) && self.behind().is_none();
+        let is_followed =
+            || from(first).is_some_and(|next| !is_ahead(next.header.dense.time_us, self.view.clock.now()));
+        let is_settled = !is_own || is_followed() || has_waited();
+        found.filter(|_| is_settled)
+    }
+}
+
+/// The parts of a reply, if they make a triangle.
+fn fold_of(reply: &schema::GlobalCut) -> Option<Fold> {
+    let parts = reply.parts.iter().map(|part| Summary::from_bytes(&part.record.0, SUMMARY_BYTES_MAX).ok());
+    let parts: Vec<Summary> = parts.collect::<Option<_>>()?;
+    let summary = Summary::fold(reply.round.0, &parts.clone().try_into().ok()?)?;
+    Some((summary, parts))
+}
+
+impl NodeBackend {
+    /// A triangle in a round, found by walking down from one that this replica has folded.
+    pub(crate) async fn global_cut(&self, params: schema::GlobalCutQuery) -> Result<schema::GlobalCut, RpcError> {
+        let own = self.local.handle.node();
+        let wanted = triangle(&params, self.level())?;
+        let above = (0..=wanted.level()).rev().filter_map(|level| wanted.prefix(level));
+        let start = above.into_iter().find(|above| is_in(&own.shard, above)).unwrap_or(ShardAddress::ROOT);
+        let mut fold = if own.is_follower() {
+            // It takes no part in the hierarchy, and believes its shard's replicas.
+            let query = schema::GlobalCutQuery { triangle: Some(start.into()), ..params };
+            let reply = self.local.forward::<GetGlobalCut>(own.shard, &query, QUESTION).await?;
+            match fold_of(&reply) {
+                Some(fold) if start != wanted => fold,
+                _ => return Ok(reply),
+            }
+        } else {
+            // A replica that is cut off goes on folding rounds, with its old header in them.
+            self.local.check_fresh()?;
+            self.local.known(&params, start)?
+        };
+        while fold.0.triangle != wanted {
+            let next = fold.1.iter().find(|part| is_in(&wanted, &part.triangle));
+            let Some(next) = next else { return Err(RpcError::new(ErrorKind::Internal, "a triangle lacks a part")) };
+            fold = self.parts_of(next).await?;
+        }
+        Ok(self.local.cut_reply(&fold))
+    }
+
+    /// The parts of a triangle whose summary is known: those that fold to it, and that replicas of two shards serve. One alone could move
+    /// money from one part to another.
+    async fn parts_of(&self, summary: &Summary) -> Result<Fold, RpcError> {
+        let folded = self.local.handle.folded();
+        let fits = |(known, _): &Fold| known.is_same_state(summary);
+        if let Some(known) = folded.triangle(summary.round, summary.triangle).filter(fits) {
+            return Ok(known);
+        }
+        let query =
+            schema::GlobalCutQuery { round: Some(Decimal(summary.round)), triangle: Some(summary.triangle.into()) };
+        let shards: Vec<ShardAddress> = summary.triangle.shards(self.level()).collect();
+        // One of each of its parts: a whole part may be silent.
+        let stride = shards.len().checked_div(ASKED_MAX).unwrap_or(1).max(1);
+        let mut served: Vec<Fold> = Vec::new();
+        let mut why = RpcError::new(ErrorKind::NotYet, "no two replicas show the same state of that triangle");
+        for shard in shards.into_iter().step_by(stride) {
+            let check = |reply: schema::GlobalCut| fold_of(&reply).filter(fits);
+            match self.local.forward_checked::<GetGlobalCut, _>(shard, &query, QUESTION, check).await {
+                Ok(fold) => {
+                    let is_same = |(_, parts): &Fold| parts.iter().zip(&fold.1).all(|(a, b)| a.is_same_state(b));
+                    if served.iter().any(is_same) {
+                        folded.keep(fold.0.clone(), fold.1.clone());
+                        return Ok(fold);
+                    }
+                    served.push(fold);
+                }
+                Err(error) => why = error,
+            }
+        }
+        Err(why)
+    }
+
+    /// A shard's header in a round or epoch. If the shard does not answer, others serve what they have: those of its triad, then those of its
+    /// district, which may have dealt with it. One honest answer is enough.
+    pub(crate) async fn snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
+        let shard = smt_api::convert::shard(&params.shard, self.level())?;
+        if let Some(found) = self.of_old_round(shard, &params).await {
+            return Ok(found);
+        }
+        // A follower folds no rounds, so it cannot tell which header belongs to one while its shard's time is ahead.
+        if self.takes_part(shard) || (self.here(shard) && (params.round.is_none() || !self.local.is_time_ahead())) {
+            return self.local.answer_here::<GetSnapshot>(params).await;
+        }
+        // Genesis headers are known everywhere, and others may have been seen here.
+        if let Some(seen) = params.epoch.and_then(|epoch| self.local.certified(shard, Epoch(epoch.0))) {
+            return Ok(convert::snapshot(&seen));
+        }
+        let found = self.ask_for_snapshot(shard, &params).await;
+        let Err(error) = found else { return found };
+        if error.kind != ErrorKind::ShardUnavailable {
+            return Err(error);
+        }
+        let (near, far): (Vec<ShardAddress>, Vec<ShardAddress>) = district(shard)
+            .shards(self.level())
+            .filter(|other| *other != shard)
+            .partition(|other| other.parent() == shard.parent());
+        for others in [near, far] {
+            let asked = others.into_iter().map(|other| self.snapshot_from(other, &params));
+            let served = join_all(asked).await.into_iter().flatten();
+            let valid = served.filter(|snapshot| self.is_valid(shard, &params, snapshot));
+            if let Some(newest) = valid.max_by_key(|snapshot| snapshot.epoch.0) {
+                return Ok(newest);
+            }
+        }
+        Err(error)
+    }
+
+    /// Asks the shard itself. Nothing proves that a header is the last of its round, so the newest of several replicas counts.
+    async fn ask_for_snapshot(
+        &self,
+        shard: ShardAddress,
+        params: &schema::SnapshotQuery,
+    ) -> Result<schema::Snapshot, RpcError> {
+        if params.round.is_none() || params.epoch.is_some() {
+            return self.local.forward_checked::<GetSnapshot, _>(shard, params, QUESTION, Some).await;
+        }
+        let check = |snapshot: schema::Snapshot| self.is_valid(shard, params, &snapshot).then_some(snapshot);
+        let served = self.local.ask_witnesses(shard, GetSnapshot::NAME, params, QUESTION, Enough::OneHonest, check);
+        served.await?.best(|snapshot| snapshot.epoch.0).map_err(|error| match error.kind {
+            ErrorKind::NotYet | ErrorKind::ShardUnavailable => error,
+            _ => {
+                let text = format!("shard {shard} serves no header of that round: {}", error.message);
+                RpcError::new(ErrorKind::ShardUnavailable, text)
+            }
+        })
+    }
+
+    /// Whether a reply's header is certified, and not from after the round that was asked for, as far as its stamp tells.
+    fn is_valid(&self, shard: ShardAddress, params: &schema::SnapshotQuery, snapshot: &schema::Snapshot) -> bool {
+        let round = params.round.filter(|_| params.epoch.is_none());
+        let end_us = round.map_or(u64::MAX, |round| self.local.handle.folded().end_us(round.0));
+        let stamp_us = self.certified_header(shard, snapshot).map(|header| header.dense.time_us);
+        stamp_us.is_some_and(|stamp_us| stamp_us <= end_us || is_ahead(stamp_us, self.local.view.clock.now()))
+    }
+
+    /// A shard's header in an old round, such as a proof round: the newest that any of its replicas serves.
+    async fn of_old_round(&self, shard: ShardAddress, params: &schema::SnapshotQuery) -> Option<schema::Snapshot> {
+        let local = &self.local;
+        let end_us = local.handle.folded().end_us(params.round.filter(|_| params.epoch.is_none())?.0);
+        if local.view.clock.now() < end_us.saturating_add(OLD_ROUND_US) {
+            return None;
+        }
+        local.handle.visits.reach(shard).await;
+        join_all(local.view.network.seats(shard).map(|node| local.handle.visits.reach_another(node))).await;
+        let replicas = local.view.peer_book.of_shard(shard).into_iter();
+        let asked = replicas.map(|(node, _)| local.ask_replica(node, GetSnapshot::NAME, params, QUESTION));
+        let mut served: Vec<schema::Snapshot> = join_all(asked).await.into_iter().flatten().collect();
+        served.extend(local.get_snapshot(params.clone()).await.ok().filter(|_| self.here(shard)));
+        served
+            .into_iter()
+            .filter(|snapshot| self.is_valid(shard, params, snapshot))
+            .max_by_key(|snapshot| snapshot.epoch.0)
+    }
+
+    /// A shard's hand-overs. Its own replicas learn of a new one first.
+    pub(crate) async fn hand_overs(&self, params: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
+        let shard = smt_api::convert::shard(&params.shard, self.level())?;
+        let known = self.local.get_hand_overs(params.clone()).await?;
+        if self.here(shard) {
+            return Ok(known);
+        }
+        let check = |served: schema::HandOvers| self.continued(shard, &served);
+        Ok(self.local.forward_checked::<GetHandOvers, _>(shard, &params, QUESTION, check).await.unwrap_or(known))
+    }
+
+    /// The known hand-overs of a shard and the later ones in `served`; `None` if one of those is false.
+    fn continued(&self, shard: ShardAddress, served: &schema::HandOvers) -> Option<schema::HandOvers> {
+        let mut succession = Succession::clone(&*self.local.view.roster.of(shard)?);
+        let known = succession.hand_overs().count();
+        for later in smt_api::convert::hand_overs(served).ok()?.iter().skip(known) {
+            succession.push(later, &RealChecker).ok()?;
+        }
+        let hand_overs = succession.hand_overs().map(|hand_over| HexBytes(hand_over.to_bytes())).collect();
+        Some(schema::HandOvers { hand_overs })
+    }
+
+    async fn snapshot_from(&self, other: ShardAddress, params: &schema::SnapshotQuery) -> Option<schema::Snapshot> {
+        let found = match self.here(other) {
+            true => self.local.get_snapshot(params.clone()).await,
+            false => self.local.forward::<GetSnapshot>(other, params, Duration::from_secs(1)).await,
+        };
+        found.ok()
+    }
+
+    /// The header of a reply, if the committee of its epoch has signed it.
+    fn certified_header(&self, shard: ShardAddress, snapshot: &schema::Snapshot) -> Option<SnapshotHeader> {
+        let succession = self.local.view.roster.of(shard)?;
+        let header = SnapshotHeader::from_bytes(&snapshot.header.0, MAX_MESSAGE_BYTES).ok()?;
+        let signatures = header_signatures(&snapshot.signatures).unwrap_or_default();
+        let is_named = (header.epoch.0, header.digest().0) == (snapshot.epoch.0, snapshot.digest.0);
+        let is_signed = is_named && header.check_quorum(&signatures, succession.at(header.epoch), &RealChecker).is_ok();
+        is_signed.then_some(header)
+    }
+}
+
+impl Local {
+    /// A shard's hand-overs as this node knows them.
+    pub(crate) async fn get_hand_overs(&self, params: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
+        let succession = self.view.roster.of(smt_api::convert::shard(&params.shard, self.view.genesis.level)?);
+        let hand_overs = succession.iter().flat_map(|succession| succession.hand_overs());
+        Ok(schema::HandOvers { hand_overs: hand_overs.map(|hand_over| HexBytes(hand_over.to_bytes())).collect() })
+    }
+
+    /// A shard's header as this replica has it. Of other shards it has those of its triad, and those with whose credits it has dealt.
+    pub(crate) async fn get_snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
+        let shard = smt_api::convert::shard(&params.shard, self.view.genesis.level)?;
+        let is_own = shard == self.handle.node().shard;
+        let newest = self.handle.status().epoch;
+        let first = self.first_kept().max(archive::thinned(&self.committed()));
+        let certified = match (&params.epoch, &params.round) {
+            (Some(epoch), _) => self.certified(shard, Epoch(epoch.0)),
+            (None, Some(round)) => self.snapshot_of_round(shard, round.0),
+            (None, None) if is_own => {
+                (newest.saturating_sub(8)..=newest).rev().find_map(|epoch| self.certified(shard, Epoch(epoch)))
+            }
+            (None, None) => archive::newest_of(&self.committed(), shard).and_then(|epoch| self.certified(shard, epoch)),
+        };
+        let is_deleted = is_own && params.epoch.is_some_and(|epoch| epoch.0 < first.0);
+        let missing = || match is_deleted {
+            true => crate::node::pruned("the header of that epoch was deleted here", first),
+            false => RpcError::new(ErrorKind::NotYet, "this node has no certified header of that time yet"),
+        };
+        Ok(convert::snapshot(&certified.ok_or_else(missing)?))
+    }
+}

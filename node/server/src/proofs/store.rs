@@ -1,0 +1,274 @@
+//! Verifies and stores the proofs of this node's triangles.
+//!
+//! [`Held`] decides which proofs are kept. This module adds what needs keys or the store: the proof must verify, and no header in it may
+//! contradict what the node knows ([`Local::check_header`]). The newest global proof is stored in a file, with the proofs below it.
+
+use crate::live::lock;
+use crate::payments::accounts::Local;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema;
+use smt_api::wire::{Decimal, HexBytes, ShardWord};
+use smt_base::durable;
+use smt_consensus::archive;
+use smt_consensus::verify::Refused;
+use smt_genesis::{LightKey, NetworkKey};
+use smt_ledger::CutTrie;
+use smt_ledger::history::Transactions;
+use smt_proofs::{Held, Refusal, RoundProof, Rounds, Top};
+use smt_types::claim::{Tiling, TriangleProof};
+use smt_types::{Epoch, ShardAddress, SnapshotHeader};
+use smt_zk::{Keys, Origin};
+use std::io;
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+
+/// Name of the file in the state directory: replies of `smt_getTriangleProof`, from the `Step` up to the root.
+const FILE: &str = "proven.json";
+/// Longest such file. In the highest network it has some 80 KB.
+const FILE_BYTES_MAX: usize = 1 << 20;
+
+/// A shard of the own triad counts as silent when its newest header is this many epochs old, and at least [`SILENCE_US_MIN`].
+const SILENT_EPOCHS: u64 = 10;
+const SILENCE_US_MIN: u64 = 10_000_000;
+
+/// The proofs and what belongs to them.
+#[derive(Debug, Default)]
+pub(crate) struct Proven {
+    /// `None` on a network without proofs.
+    held: OnceLock<Option<Mutex<Held>>>,
+    light_key: OnceLock<Option<LightKey>>,
+    origin: OnceLock<Origin>,
+    /// Locked while a proof is verified or stored. Anybody can submit proofs, so they get one thread together.
+    pub(crate) turn: tokio::sync::Mutex<()>,
+    /// How many proofs were accepted from provers, and when the last one was.
+    pub(crate) submitted: Mutex<(u64, Option<u64>)>,
+    /// The shard's accounts in the proven cut, with its epoch.
+    pub(crate) accounts: Mutex<Option<(Epoch, Arc<CutTrie>)>>,
+    pub(crate) transactions: Mutex<Option<Arc<Transactions>>>,
+}
+
+fn without_proofs() -> RpcError {
+    RpcError::new(ErrorKind::NotAvailable, "this network runs without proofs")
+}
+
+fn refused(refusal: Refusal) -> RpcError {
+    let may_pass = matches!(refusal, Refusal::Future(_) | Refusal::Path(_));
+    RpcError::new(if may_pass { ErrorKind::NotYet } else { ErrorKind::InvalidParams }, refusal.to_string())
+}
+
+impl Local {
+    /// `None` on a network without proofs. Checking a network's own key takes far too long to do it for each request.
+    pub(crate) fn light_key(&self) -> Option<&LightKey> {
+        // With an invalid key there would be no genesis hash and no replica.
+        self.proven.light_key.get_or_init(|| LightKey::of(&self.view.genesis).ok().flatten()).as_ref()
+    }
+
+    pub(crate) fn held(&self) -> Result<MutexGuard<'_, Held>, RpcError> {
+        let empty = || {
+            let genesis = &self.view.genesis;
+            self.light_key()?;
+            let tiling = Tiling::new(genesis.level, genesis.committees.first()?.len())?;
+            let rounds = Rounds::new(tiling, self.handle.folded().end_us(1));
+            let (shard, network) = (self.handle.node().shard, &self.view.network);
+            Held::new(shard, tiling, rounds, &network.genesis_headers, &network.genesis_tree).map(Mutex::new)
+        };
+        self.proven.held.get_or_init(empty).as_ref().map(lock).ok_or_else(without_proofs)
+    }
+
+    fn keys(&self) -> Result<&Keys, RpcError> {
+        let key = self.view.proof_key.get_or_init(|| NetworkKey::of(&self.view.genesis).ok().flatten());
+        key.as_ref().map(|key| &key.keys).ok_or_else(without_proofs)
+    }
+
+    /// The newest proof of the whole network.
+    pub(crate) fn top(&self) -> Result<Arc<Top>, RpcError> {
+        self.held()?.top().cloned().ok_or_else(|| RpcError::new(ErrorKind::NotYet, "nothing is proven yet"))
+    }
+
+    /// The newest epoch of this shard that is proven.
+    pub(crate) fn proven_epoch(&self) -> Option<Epoch> {
+        Some(lock(self.proven.held.get()?.as_ref()?).top()?.header.epoch)
+    }
+
+    /// A global proof as light clients read it.
+    pub(crate) fn proof_file(&self, top: &Top) -> Result<Vec<u8>, RpcError> {
+        let keys = self.keys()?;
+        let origin = self.proven.origin.get_or_init(|| Origin {
+            network: self.view.genesis.network,
+            file: self.view.genesis.file_digest(),
+            global_root: top.global.proof.claim.origin,
+            supply: self.view.network.supply,
+            keys: keys.hash(),
+            tiling: keys.tiling(),
+        });
+        let unfit = || RpcError::new(ErrorKind::Internal, "the newest proof is not about the whole network");
+        origin.proof_file(&top.global.proof).ok_or_else(unfit)
+    }
+
+    pub(crate) fn global_proof(&self) -> Result<schema::GlobalProof, RpcError> {
+        let top = self.top()?;
+        Ok(schema::GlobalProof {
+            epochs: Decimal(top.global.proof.claim.epochs),
+            bundle: HexBytes(self.proof_file(&top)?),
+        })
+    }
+
+    pub(crate) fn proof_status(&self) -> schema::ProofStatus {
+        let (top, (submitted, submitted_us)) = (self.top().ok(), *lock(&self.proven.submitted));
+        let claim = top.as_ref().map(|top| &top.global.proof.claim);
+        schema::ProofStatus {
+            reason: top.is_none().then(|| self.why_no_proof()),
+            epochs: claim.map(|claim| Decimal(claim.epochs)),
+            time_us: claim.map(|claim| claim.oldest_us).filter(|time| *time > 0).map(Decimal),
+            submitted: Decimal(submitted),
+            submitted_us: submitted_us.map(Decimal),
+        }
+    }
+
+    fn why_no_proof(&self) -> String {
+        match self.view.about.prover.get() {
+            Some(Ok(())) => {
+                "A prover was started with this network, and has not finished its first proof yet.".to_owned()
+            }
+            Some(Err(why)) => format!("No prover runs, because {why}."),
+            None if self.held().is_err() => {
+                "This network has no proofs, because its genesis names no verifying key.".to_owned()
+            }
+            None => "No prover has sent a proof to this node or its peers. Anybody can run one with `smt-node prove`."
+                .to_owned(),
+        }
+    }
+
+    /// The triangle that a request names, if it is large enough to have proofs.
+    pub(crate) fn provable(&self, word: &ShardWord) -> Result<ShardAddress, RpcError> {
+        let longest = self.held()?.tiling().step_level();
+        let unknown = |text: String| RpcError::new(ErrorKind::UnknownShard, text);
+        let triangle = word.0.parse::<ShardAddress>().map_err(|error| unknown(error.to_string()))?;
+        match triangle.prefix(longest).filter(|step| *step != triangle) {
+            Some(step) => Err(unknown(format!("triangle {triangle} has no proof of its own: it is part of {step}"))),
+            None => Ok(triangle),
+        }
+    }
+
+    /// Reads and checks a proof; `None` if it is not news. Takes some 3 ms for it and for each part, and half a millisecond per header.
+    ///
+    /// # Errors
+    /// [`ErrorKind::InvalidParams`] if it is invalid, or contradicts what this node knows; [`ErrorKind::NotYet`] if this node is still
+    /// waiting for a header or a proof below it.
+    pub(crate) fn check_proof(&self, wire: &schema::TriangleProof) -> Result<Option<RoundProof>, RpcError> {
+        let (triangle, keys) = (self.provable(&wire.triangle)?, self.keys()?);
+        let origin = self.held()?.origin(triangle).map_err(refused)?;
+        let offered = RoundProof::from_wire(wire, keys.tiling(), triangle, Some(origin))
+            .map_err(|error| RpcError::new(ErrorKind::InvalidParams, error.to_string()))?;
+        if !self.held()?.wants(&offered, self.view.clock.now()).map_err(refused)? {
+            return Ok(None);
+        }
+        // The parts' origins hash to the triangle's, which was just compared with genesis.
+        let is_invalid = |proof: &&TriangleProof| !keys.verify(proof, &proof.claim.origin);
+        if let Some(invalid) = [&offered.proof].into_iter().chain(offered.parts()).find(is_invalid) {
+            let text = format!(
+                "the proof of triangle {} is damaged, or of other headers or another network",
+                invalid.triangle
+            );
+            return Err(RpcError::new(ErrorKind::InvalidParams, text));
+        }
+        offered.headers().iter().try_for_each(|header| self.check_header(header))?;
+        Ok(Some(offered))
+    }
+
+    /// Keeps a checked proof, unless a newer one has come meanwhile. Returns whether it does.
+    pub(crate) fn keep_proof(&self, checked: &RoundProof) -> Result<bool, RpcError> {
+        let is_taken = self.held()?.take(checked, self.view.clock.now()).map_err(refused)?;
+        if is_taken && checked.triangle() == ShardAddress::ROOT {
+            let top = self.top()?;
+            let path: Vec<_> = top.lower.iter().chain([&top.global]).map(RoundProof::to_wire).collect();
+            // A lost file only costs a request to another replica, so a full disk is no reason to refuse a proof.
+            if let Err(error) = durable::replace(&self.proven_file(), &serde_json::to_vec(&path).unwrap_or_default()) {
+                tracing::warn!(%error, "cannot store the newest proof");
+            }
+        }
+        Ok(is_taken)
+    }
+
+    /// Compares a proven header with what this node knows of its shard. The circuit does not know which committees have closed, or what else
+    /// a committee has signed. So leaked or dishonest keys could prove a header from which no further proof can start.
+    ///
+    /// A node knows the committees of all shards, but stores only some headers of shards outside its triad. A header that it has no reason
+    /// to expect is accepted on the strength of the proof.
+    fn check_header(&self, header: &SnapshotHeader) -> Result<(), RpcError> {
+        let (shard, epoch) = (header.shard, header.epoch);
+        let contradicts = || {
+            let text = format!(
+                "headers: that of shard {shard}, epoch {epoch}, contradicts what this node has seen of the shard"
+            );
+            Err(RpcError::new(ErrorKind::InvalidParams, text))
+        };
+        if let Some(seen) = self.certified(shard, epoch) {
+            return if seen.header == *header { Ok(()) } else { contradicts() };
+        }
+        match archive::headers(&self.committed(), shard, epoch, 1).pop().map(|certified| certified.header) {
+            Some(later)
+                if header.lamport > later.lamport || header.dense > later.dense || !header.levels.le(&later.levels) =>
+            {
+                return contradicts();
+            }
+            None if self.expects_headers(shard) => {
+                let text = format!("this node has no header of shard {shard} from epoch {epoch} on yet");
+                return Err(RpcError::new(ErrorKind::NotYet, text));
+            }
+            _ => {}
+        }
+        let Some(succession) = self.view.roster.of(shard) else { return contradicts() };
+        let last = succession.hand_over_after(epoch).map(|hand_over| &hand_over.header);
+        if header.is_of(succession.at(epoch))
+            && last.filter(|last| last.epoch == epoch) == header.is_closing().then_some(header)
+        {
+            return Ok(());
+        }
+        if last.is_some() || matches!(self.view.roster.signer_of(header), Err(Refused::Closed(_))) {
+            return contradicts();
+        }
+        // This makes the node ask the shard's replicas for their hand-overs.
+        for (node, _) in self.view.peer_book.all().into_iter().filter(|(node, _)| node.shard == shard) {
+            self.handle.refused(node, &Refused::Unknown("header"));
+        }
+        let text = format!("this node does not know the committees that shard {shard} names in epoch {epoch} yet");
+        Err(RpcError::new(ErrorKind::NotYet, text))
+    }
+
+    /// Whether the newest headers of a shard reach this node: those of its own shard, and for a replica those of its triad. A silent shard is
+    /// not waited for, because nobody repeats its last header for a replica that has missed it. Nor is one whose time is far ahead,
+    /// because its stamps do not show whether it is silent.
+    fn expects_headers(&self, shard: ShardAddress) -> bool {
+        let node = self.handle.node();
+        if shard == node.shard || node.is_follower() || shard.parent() != node.shard.parent() {
+            return shard == node.shard;
+        }
+        let epoch_us = u64::from(self.view.genesis.epoch_ms).saturating_mul(1_000);
+        let silence_us = epoch_us.saturating_mul(SILENT_EPOCHS).max(SILENCE_US_MIN);
+        let newest = archive::newest_of(&self.committed(), shard).and_then(|epoch| self.certified(shard, epoch));
+        newest.is_some_and(|newest| self.view.clock.now().abs_diff(newest.header.dense.time_us) < silence_us)
+    }
+
+    fn proven_file(&self) -> PathBuf {
+        self.handle.store().dir().join(FILE)
+    }
+
+    /// Reads the stored proofs.
+    pub(crate) fn restore_proof(&self) {
+        let stored = match durable::read(&self.proven_file(), FILE_BYTES_MAX) {
+            Ok(bytes) => {
+                serde_json::from_slice::<Vec<schema::TriangleProof>>(&bytes).map_err(|error| error.to_string())
+            }
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return,
+            Err(error) => Err(error.to_string()),
+        };
+        let restore = |wire: &schema::TriangleProof| {
+            self.check_proof(wire)?.map_or(Ok(()), |checked| self.keep_proof(&checked).map(drop))
+        };
+        if let Err(error) = stored.and_then(|path| path.iter().try_for_each(restore).map_err(|error| error.to_string()))
+        {
+            tracing::warn!(%error, "cannot use the stored proof; asking other replicas");
+        }
+    }
+}

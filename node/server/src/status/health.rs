@@ -1,0 +1,179 @@
+//! Derives a node's health from its state, with every reason why it is not ready.
+
+use crate::freshness::Behind;
+use smt_api::backend::Health;
+use smt_api::schema::Readiness;
+use smt_replica::Status;
+use smt_replica::gauges::Pulse;
+use smt_types::clock::MAX_DRIFT_US;
+
+/// A node warns when less disk space is free: soon its replica will pause.
+pub(crate) const DISK_FREE_BYTES_MIN: u64 = 2048 << 20;
+
+/// From this number of epochs behind its peers, a replica counts as catching up. One or two behind are normal.
+const BEHIND_MAX: u64 = 3;
+
+/// The core's thread updates its gauges twice per second, but committing a large cut to a slow disk may take seconds.
+const SILENCE_MAX_US: u64 = 30_000_000;
+
+/// The facts for the judgement. Times are microseconds.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Signs {
+    pub(crate) status: Status,
+    pub(crate) pulse: Pulse,
+    pub(crate) now_us: u64,
+    /// How far the shard's time is ahead of the peers' clocks.
+    pub(crate) time_ahead_us: u64,
+    /// Why reads are refused.
+    pub(crate) behind: Option<Behind>,
+    /// Number of connected replicas of the committee, including this one.
+    pub(crate) reachable: usize,
+    pub(crate) quorum: usize,
+    /// Whether it is a follower, without a vote.
+    pub(crate) follows: bool,
+    pub(crate) disk_free_bytes: Option<u64>,
+}
+
+impl Signs {
+    /// Time since the core's thread last updated its gauges.
+    pub(crate) fn silence_us(&self) -> u64 {
+        self.now_us.saturating_sub(self.pulse.beat_us)
+    }
+
+    /// All problems, the worst first; the worst determines the state.
+    pub(crate) fn health(&self) -> Health {
+        let status = &self.status;
+        let mut found: Vec<(Readiness, String)> = Vec::new();
+        let mut note = |state, reason: Option<String>| found.extend(reason.map(|reason| (state, reason)));
+        note(Readiness::Stopped, status.stopped.clone());
+        note(Readiness::Forked, status.forked.clone());
+        note(
+            Readiness::Stopped,
+            status
+                .not_voting
+                .as_ref()
+                .filter(|_| !self.follows)
+                .map(|why| format!("has stopped voting for good: {why}")),
+        );
+        let (reachable, quorum) = (self.reachable, self.quorum);
+        let few = reachable < quorum;
+        note(Readiness::NoQuorum, few.then(|| format!("{reachable} of the {quorum} needed replicas are reachable")));
+        let effect = if self.follows { "" } else { ", so the replica signs nothing" };
+        let wrong = status.clock.difference().filter(|_| status.clock.is_wrong());
+        note(Readiness::Impaired, wrong.map(|text| format!("{text}{effect}: correct the clock that is wrong")));
+        let is_comparing = status.voting && !status.clock.is_confirmed && !status.clock.is_wrong() && !few;
+        note(Readiness::CatchingUp, is_comparing.then(|| "waiting for peers to confirm this clock".to_owned()));
+        note(Readiness::CatchingUp, status.syncing.clone().filter(|_| !few));
+        let starting = !self.follows && !status.voting && status.not_voting.is_none() && !few;
+        let why = "waiting for peers to confirm which votes of this replica they know";
+        note(Readiness::CatchingUp, starting.then(|| why.to_owned()));
+        let behind = self.pulse.behind;
+        let is_behind = behind > BEHIND_MAX;
+        note(Readiness::CatchingUp, is_behind.then(|| format!("at least {behind} epochs behind its peers")));
+        // A stopped thread reports that itself.
+        let silence = if status.stopped.is_none() { self.silence_us() } else { 0 };
+        let live = silence <= SILENCE_MAX_US;
+        let why = || format!("the core's thread has not answered for {} s", silence / 1_000_000);
+        note(Readiness::Impaired, (!live).then(why));
+        note(Readiness::Impaired, status.paused.clone());
+        let is_stuck = matches!(self.behind, Some(Behind::NoCuts { .. }));
+        let state = if is_stuck { Readiness::Impaired } else { Readiness::CatchingUp };
+        note(state, self.behind.map(|why| format!("reads are refused: {why}")));
+        // Only reported, because this node still accepts payments. One shard must not be able to stop the others.
+        note(Readiness::Ready, status.broken.clone());
+        note(Readiness::Ready, status.false_sum.clone());
+        note(Readiness::Ready, status.seat.clone());
+        let seconds = (self.time_ahead_us > MAX_DRIFT_US).then_some(self.time_ahead_us / 1_000_000);
+        let why = |seconds: u64| {
+            format!(
+                "the shard's time is {seconds} s ahead, and advances at half speed until the clocks catch up; payments and calls go on"
+            )
+        };
+        note(Readiness::Ready, seconds.map(why));
+        let free = self.disk_free_bytes.filter(|free| *free < DISK_FREE_BYTES_MIN && status.paused.is_none());
+        let why = |free: u64| format!("only {} MiB of disk space left: soon the replica will pause", free >> 20);
+        note(Readiness::Ready, free.map(why));
+        let readiness = found.first().map_or(Readiness::Ready, |(state, _)| *state);
+        Health { readiness, reasons: found.into_iter().map(|(_, reason)| reason).collect(), live }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_consensus::replica::ClockStatus;
+
+    fn clock(is_confirmed: bool, ahead_us: i64) -> ClockStatus {
+        ClockStatus { is_confirmed, ahead_us: Some(ahead_us) }
+    }
+
+    fn good() -> Signs {
+        let now_us = 100_000_000;
+        Signs {
+            status: Status { voting: true, epoch: 90, clock: clock(true, 1_000), ..Status::default() },
+            pulse: Pulse { beat_us: now_us, ..Pulse::default() },
+            now_us,
+            time_ahead_us: 0,
+            behind: None,
+            reachable: 3,
+            quorum: 2,
+            follows: false,
+            disk_free_bytes: Some(1 << 40),
+        }
+    }
+
+    #[test]
+    fn every_sign_has_its_state_and_its_words() {
+        assert_eq!(good().health(), Health { readiness: Readiness::Ready, reasons: Vec::new(), live: true });
+        type Change = fn(&mut Signs);
+        let cases: [(Change, Readiness, &str); 18] = [
+            (|s| s.status.stopped = Some("store x: write failed".into()), Readiness::Stopped, "store x: write failed"),
+            (|s| s.status.forked = Some("two payments".into()), Readiness::Forked, "two payments"),
+            (
+                |s| (s.status.voting, s.status.not_voting) = (false, Some("a lost store".into())),
+                Readiness::Stopped,
+                "has stopped voting for good: a lost store",
+            ),
+            (|s| s.reachable = 1, Readiness::NoQuorum, "1 of the 2 needed replicas"),
+            (|s| s.status.voting = false, Readiness::CatchingUp, "which votes of this replica"),
+            (|s| s.status.syncing = Some("half of it".into()), Readiness::CatchingUp, "half of it"),
+            (|s| (s.follows, s.status.voting) = (true, false), Readiness::Ready, ""),
+            (|s| s.pulse.behind = 4, Readiness::CatchingUp, "at least 4 epochs behind"),
+            (|s| s.pulse.beat_us = 60_000_000, Readiness::Impaired, "has not answered for 40 s"),
+            (|s| s.behind = Some(Behind::NoCuts { seconds: 30 }), Readiness::Impaired, "no cut of its shard for 30 s"),
+            (|s| s.disk_free_bytes = Some(1500 << 20), Readiness::Ready, "1500 MiB of disk space left"),
+            (
+                |s| (s.disk_free_bytes, s.status.paused) = (Some(1 << 20), Some("1 MiB of disk space left".into())),
+                Readiness::Impaired,
+                "1 MiB of disk space left",
+            ),
+            (|s| s.status.clock = clock(false, 6_000_000), Readiness::Impaired, "6000 ms ahead of its peers"),
+            (|s| s.status.clock = clock(false, 0), Readiness::CatchingUp, "to confirm this clock"),
+            (|s| s.status.clock = clock(false, -6_000_000), Readiness::Impaired, "6000 ms behind its peers"),
+            (|s| s.behind = Some(Behind::Starting), Readiness::CatchingUp, "since its start"),
+            (|s| s.time_ahead_us = 3_600_000_000, Readiness::Ready, "time is 3600 s ahead"),
+            (|s| s.pulse.behind = 3, Readiness::Ready, ""),
+        ];
+        for (change, state, reason) in cases {
+            let mut signs = good();
+            change(&mut signs);
+            let health = signs.health();
+            assert_eq!(health.readiness, state, "{reason}: {health:?}");
+            assert_eq!(health.live, !reason.contains("not answered"), "{health:?}");
+            assert_eq!(health.reasons.len(), usize::from(!reason.is_empty()), "{health:?}");
+            assert!(health.reasons.iter().all(|said| said.contains(reason)), "{reason}: {health:?}");
+        }
+    }
+
+    #[test]
+    fn the_worst_decides_and_all_are_said() {
+        let mut signs = good();
+        (signs.disk_free_bytes, signs.reachable) = (Some(0), 1);
+        let health = signs.health();
+        assert_eq!((health.readiness, health.reasons.len()), (Readiness::NoQuorum, 2));
+        let mut signs = good();
+        signs.status.broken = Some("shard 0.1 has forked".into());
+        let health = signs.health();
+        assert_eq!((health.readiness, health.reasons.len()), (Readiness::Ready, 1));
+    }
+}

@@ -1,0 +1,83 @@
+//! Reports the seats of this node's shard and their pending changes.
+
+use crate::payments::accounts::Local;
+use smt_api::error::RpcError;
+use smt_api::schema::{Change, OwnApproval, Seat, SeatCandidate, Seats};
+use smt_api::wire::{Decimal, Hex32};
+use smt_consensus::Replica;
+use smt_ledger::ShardLedger;
+use smt_types::message::NodeId;
+use smt_types::{Reconfiguration, ReplicaIndex, ReplicaKeys, Rules};
+use std::collections::BTreeSet;
+
+impl Local {
+    /// The seats, and the changes that are under way.
+    pub(crate) async fn seats(&self) -> Result<Seats, RpcError> {
+        // Before the reports are read: a client that sees that an approval is gone also sees the last report that has named it.
+        let approvals = self.seat_service.approvals().into_iter().map(|(approval, waits)| OwnApproval {
+            change: change(&approval.change),
+            lapses: Decimal(approval.lapses.0),
+            waits,
+        });
+        let candidates = self.seat_service.candidates().into_iter().map(|candidate| SeatCandidate {
+            replica: candidate.progress.node.replica.0,
+            key: Hex32(*candidate.progress.key.as_bytes()),
+            epoch: Decimal(candidate.progress.decided.0),
+        });
+        let (approvals, candidates) = (approvals.collect(), candidates.collect());
+        let asked = self.handle.ask(move |replica, _| {
+            let committee = replica.committee();
+            Seats {
+                shard: committee.shard().into(),
+                epoch: Decimal(replica.decided().0),
+                since: Decimal(committee.since().0),
+                rules: replica.rules().0,
+                rules_known: Rules::NEWEST.0,
+                seats: committee.indices().zip(committee.members()).map(|(at, keys)| seat(replica, at, keys)).collect(),
+                approvals,
+                candidates,
+                announced: replica.announced().map(change),
+            }
+        });
+        let (mut seats, evidence) = (asked.await?, self.get_evidence(smt_api::schema::Empty {}).await?.records);
+        for seat in &mut seats.seats {
+            let node = NodeId { replica: ReplicaIndex(seat.replica), ..self.handle.node() };
+            seat.operator = self.view.about.operators.get(&node).filter(|_| seat.former.is_empty()).cloned();
+            let against = evidence.iter().filter(|record| record.replica == seat.replica);
+            seat.evidence = against.map(|record| record.kind.clone()).collect::<BTreeSet<_>>().into_iter().collect();
+        }
+        Ok(seats)
+    }
+}
+
+fn seat(replica: &Replica<ShardLedger>, index: ReplicaIndex, keys: &ReplicaKeys) -> Seat {
+    let (mut former, mut since) = (Vec::new(), 0);
+    for committee in replica.succession().committees() {
+        since = committee.since().0;
+        match committee.keys(index) {
+            Some(earlier) if earlier != keys => former.push(Hex32(*earlier.ed25519.as_bytes())),
+            _ => break,
+        }
+    }
+    former.dedup();
+    let report = replica.reported().get(&index);
+    Seat {
+        replica: index.0,
+        key: Hex32(*keys.ed25519.as_bytes()),
+        operator: None,
+        since: Decimal(since),
+        former,
+        approves: report.iter().flat_map(|(_, approvals)| approvals).map(change).collect(),
+        evidence: Vec::new(),
+        reported: report.map(|(epoch, _)| Decimal(epoch.0)),
+    }
+}
+
+fn change(change: &Reconfiguration) -> Change {
+    match change {
+        Reconfiguration::Seat(change) => {
+            Change { replica: Some(change.seat.0), key: Some(Hex32(*change.new.ed25519.as_bytes())), rules: None }
+        }
+        Reconfiguration::Rules(rules) => Change { replica: None, key: None, rules: Some(rules.0) },
+    }
+}

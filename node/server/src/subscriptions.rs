@@ -1,0 +1,250 @@
+//! Starts and ends subscriptions. Each one sleeps until a [feed](crate::subscriptions::feeds) reports a change that may concern it.
+//!
+//! A subscription must not fall silent while its shard goes on. So it ends with `behind` if it is fed by this node and that is behind, or by
+//! another shard of which no replica can answer.
+
+pub(crate) mod answers;
+pub(crate) mod epochs;
+pub(crate) mod feeds;
+
+use crate::live::Query;
+use crate::router::access::check_owner;
+use crate::router::{NodeBackend, QUESTION, Search};
+use crate::viewer;
+use futures::FutureExt as _;
+use futures::future::select_all;
+use smt_api::access::Audience;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::GetSnapshot;
+use smt_api::schema::{self, Event, Topic};
+use smt_api::stage::{Stage, rank};
+use smt_api::wire::{AddressText, Decimal};
+use smt_api::{Backend as _, EventSink};
+use smt_consensus::topology::district;
+use smt_ledger::objects::ReadSet;
+use smt_types::PaymentId;
+use smt_types::log::{ordinal, position_of};
+use std::time::Duration;
+
+/// Least time between two looks at a payment or an account, and before a retry.
+const LOOK: Duration = Duration::from_millis(100);
+
+/// Least time between two searches for new operations of an object.
+const SCAN: Duration = Duration::from_millis(20);
+
+/// Passes on the errors that end a subscription as `behind`, and leaves all other results to the caller.
+pub(crate) fn unless_behind<T>(result: Result<T, RpcError>) -> Result<Result<T, RpcError>, RpcError> {
+    match result {
+        Err(error) if matches!(error.kind, ErrorKind::Behind | ErrorKind::ShardUnavailable) => Err(error),
+        other => Ok(other),
+    }
+}
+
+impl NodeBackend {
+    /// Sends the events of a topic to `sink` from now on.
+    pub(crate) async fn start_subscription(&self, request: schema::Subscribe, sink: EventSink) -> Result<(), RpcError> {
+        let (backend, events) = (NodeBackend::new(self.local.clone()), sink.clone());
+        let needs =
+            |what| RpcError::new(ErrorKind::InvalidParams, format!("topic {} needs {what}", request.topic.word()));
+        if self.local.view.genesis.is_closed() && request.topic.audience() != Audience::Anyone {
+            let object = request.address.clone().ok_or_else(|| needs("`address`"))?;
+            let owner = self.get_object(schema::ObjectQuery { object }).await?.owner;
+            check_owner(owner.map(|owner| self.address(&owner)).transpose()?)?;
+        }
+        let (is_fed_here, follow) = match request.topic {
+            Topic::Epochs => {
+                let shard = request.shard.map(|shard| smt_api::convert::shard(&shard, self.level())).transpose()?;
+                let shard = shard.unwrap_or(self.local.handle.node().shard);
+                let from = request.from.map(|from| from.0);
+                if !self.here(shard) {
+                    // No shard has reached this epoch, but only a replica that is not behind reports that.
+                    let probe =
+                        schema::SnapshotQuery { shard: shard.into(), epoch: Some(Decimal(u64::MAX)), round: None };
+                    drop(unless_behind(self.local.forward::<GetSnapshot>(shard, &probe, QUESTION).await)?);
+                }
+                (self.here(shard), async move { backend.follow_epochs(shard, from, events).await }.boxed())
+            }
+            Topic::Stages => {
+                self.local.handle.events.subscribe(request.stages.unwrap_or_default(), events);
+                (true, std::future::pending().boxed())
+            }
+            Topic::Transaction => {
+                let id = request.id.ok_or_else(|| needs("`id`"))?;
+                // Its shard is not known yet, and may be this one.
+                (true, async move { backend.follow_payment(id.into(), &events).await }.boxed())
+            }
+            Topic::Account => {
+                let address = request.address.ok_or_else(|| needs("`address`"))?;
+                let is_here = self.takes_part(self.address(&address)?.shard(self.level()));
+                // Clients take a subscription that starts as a sign that the shard answers.
+                drop(unless_behind(self.get_account(schema::ByAddress { address: address.clone() }).await)?);
+                (is_here, async move { backend.follow_account(address, &events).await }.boxed())
+            }
+            Topic::Object => {
+                let object = request.address.ok_or_else(|| needs("`address`"))?;
+                let is_here = self.elsewhere(&object)?.is_none();
+                // Unknown objects, and networks without any, are refused at once.
+                let end = schema::OperationsQuery {
+                    object: object.clone(),
+                    from: Some(Decimal(u64::MAX)),
+                    before: None,
+                    limit: Some(1),
+                };
+                let next = request.from.unwrap_or(self.get_operations(end).await?.next);
+                (is_here, async move { backend.follow_object(object, next, &events).await }.boxed())
+            }
+            Topic::Answer => {
+                let call = request.address.zip(request.method).zip(request.arguments);
+                let ((object, method), arguments) = call.ok_or_else(|| needs("`address`, `method` and `arguments`"))?;
+                let is_here = self.elsewhere(&object)?.is_none();
+                self.get_object(schema::ObjectQuery { object: object.clone() }).await?;
+                let query =
+                    Query { object: self.address(&object)?, method, arguments: arguments.0, caller: viewer::current() };
+                (is_here, backend.local.follow_answer(query, events).boxed())
+            }
+        };
+        if is_fed_here {
+            self.local.check_fresh()?;
+        }
+        let (local, follow) = (self.local.clone(), viewer::scope(viewer::current(), follow));
+        tokio::spawn(async move {
+            let is_behind = tokio::select! {
+                ended = follow => ended.is_err(),
+                () = local.fell_behind.notified(), if is_fed_here => true,
+                () = sink.closed() => false,
+            };
+            if is_behind {
+                sink.end(ErrorKind::Behind.word());
+            }
+        });
+        Ok(())
+    }
+
+    /// Sends each stage of a payment in order, until it is credited or has ended. It also sends stages that
+    /// were passed in between.
+    async fn follow_payment(&self, id: PaymentId, sink: &EventSink) -> Result<(), RpcError> {
+        const WAY: [Stage; 5] = [Stage::Received, Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited];
+        let (mut sent, mut is_proven, mut patience) = (0, false, LOOK);
+        let near = district(self.local.handle.node().shard).shards(self.level());
+        let mut feeds: Vec<_> = near.map(|shard| (shard, self.local.activity(shard))).collect();
+        loop {
+            let found =
+                self.look(false, || async { self.with_credit(self.find(&id, Search::EachShard).await?).await }).await;
+            // Until the payment is found, the shard that does not answer may be any other than its own.
+            let found = if sent > 0 { unless_behind(found)? } else { found };
+            if let Ok(found) = found {
+                let home = smt_api::convert::shard(&found.shard, self.level())?;
+                let payee = smt_api::convert::shard(&found.payee_shard, self.level())?;
+                feeds.retain(|(shard, _)| [home, payee].contains(shard));
+                for shard in [home, payee] {
+                    if feeds.iter().all(|(fed, _)| *fed != shard) {
+                        feeds.push((shard, self.local.activity(shard)));
+                    }
+                }
+                let event = |stage: Stage| schema::TransactionEvent {
+                    id: id.into(),
+                    stage,
+                    reason: found.reason.clone().filter(|_| stage == found.stage),
+                    epoch: found.epoch.filter(|_| rank(stage) >= rank(Stage::Final)),
+                    credited_epoch: found.credited_epoch.filter(|_| stage == Stage::Credited),
+                };
+                let is_end = rank(found.stage) > rank(Stage::Proven);
+                let reached = match found.stage {
+                    _ if found.credited_epoch.is_some() => Stage::Credited,
+                    Stage::Proven => Stage::Snapshotted,
+                    // It was received, though this may never have been reported.
+                    _ if is_end => Stage::Received,
+                    stage => stage,
+                };
+                let way = WAY.iter().take_while(|stage| rank(**stage) <= rank(reached));
+                let mut stages: Vec<Stage> = way.skip(sent).copied().collect();
+                sent = sent.saturating_add(stages.len());
+                if is_end || (found.stage == Stage::Proven && !std::mem::replace(&mut is_proven, true)) {
+                    stages.push(found.stage);
+                }
+                if !stages.into_iter().all(|stage| sink.send(Event::Transaction(event(stage))))
+                    || is_end
+                    || sent == WAY.len()
+                {
+                    return Ok(());
+                }
+            }
+            tokio::time::sleep(LOOK).await;
+            let news = feeds.iter_mut().map(|(_, feed)| feed.changed(|activity| activity.payments).boxed());
+            // No event tells that a payment was received or proven, so it also looks by itself, ever more rarely.
+            let late = tokio::time::sleep(patience).map(Ok).boxed();
+            let (woken, index, others) = select_all(news.chain([late])).await;
+            let is_late = index == others.len();
+            patience = if is_late { patience.saturating_mul(2) } else { LOOK };
+            woken?;
+        }
+    }
+
+    /// Looks something up for a subscription, in its turn.
+    async fn look<F: Future>(&self, is_local: bool, work: impl FnOnce() -> F) -> F::Output {
+        let turns = if is_local { &self.local.lookups } else { &self.local.remote_lookups };
+        let _turn = turns.acquire().await;
+        self.local.counted(work()).await
+    }
+
+    /// Sends an account whenever its balance or next seq has changed.
+    async fn follow_account(&self, address: AddressText, sink: &EventSink) -> Result<(), RpcError> {
+        let shard = self.address(&address)?.shard(self.level());
+        let (mut sent, mut feed) = (None, self.local.activity(shard));
+        loop {
+            let params = schema::ByAddress { address: address.clone() };
+            let found = unless_behind(self.look(self.takes_part(shard), || self.get_account(params)).await)?;
+            let is_settled = !found.as_ref().is_err_and(|error| error.retryable);
+            if let Ok(account) = found
+                && sent != Some((account.balance, account.next_seq))
+            {
+                sent = Some((account.balance, account.next_seq));
+                let event = schema::AccountEvent {
+                    address: address.clone(),
+                    balance: account.balance,
+                    next_seq: account.next_seq,
+                };
+                if !sink.send(Event::Account(event)) {
+                    return Ok(());
+                }
+            }
+            tokio::time::sleep(LOOK).await;
+            if is_settled {
+                feed.changed(|activity| activity.payments).await?;
+            }
+        }
+    }
+
+    /// Sends each operation of an object in order, from the ordinal `next` on. Nothing is left out: operations are read from the log.
+    async fn follow_object(
+        &self,
+        object: AddressText,
+        mut next: Decimal<u64>,
+        sink: &EventSink,
+    ) -> Result<(), RpcError> {
+        let address = self.address(&object)?;
+        let reads = ReadSet::operations_of(&address);
+        loop {
+            let query = schema::OperationsQuery { object: object.clone(), from: Some(next), before: None, limit: None };
+            match unless_behind(self.local.counted(self.get_operations(query)).await)? {
+                Ok(page) => {
+                    for operation in page.operations {
+                        if !sink.send_in_turn(Event::Operation(Box::new(operation))).await {
+                            return Ok(());
+                        }
+                    }
+                    if std::mem::replace(&mut next, page.next) != page.next {
+                        continue;
+                    }
+                    let waiter = self.local.await_change(&address, position_of(next.0).0.saturating_sub(1), &reads);
+                    tokio::time::sleep(SCAN).await;
+                    // The entries in between need no search, and may be deleted by now.
+                    next.0 = next.0.max(ordinal(waiter.changed().await?.saturating_add(1), 0));
+                }
+                // What was deleted never comes back.
+                Err(error) if !error.retryable => return Ok(()),
+                Err(_) => tokio::time::sleep(LOOK).await,
+            }
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! Topic `answer`: one task runs a getter for all its watchers, and again when something changes that it has read.
+
+use crate::getters::{self, Turn};
+use crate::live::Query;
+use crate::live::watches::{Watch, Watcher};
+use crate::objects::answer_of;
+use crate::payments::accounts::Local;
+use crate::router::QUESTION;
+use crate::viewer;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema::ReadObject;
+use smt_api::subscription::{EventSink, Version};
+use smt_api::wire::{Decimal, HexBytes};
+use smt_ledger::objects::ReadSet;
+use smt_replica::peers::forwarded::{EVALUATE, Evaluation};
+use smt_types::log::position_of;
+use smt_types::patch;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+use tokio::sync::oneshot;
+use tokio::time::sleep;
+
+/// Runs of a watched getter begin at least a microsecond apart for so much fuel: some ten times as long as they take. Counting by the
+/// clock instead would hold answers up for seconds on a busy machine.
+const FUEL_PER_US: u64 = 100;
+
+/// Least time between two runs on another node.
+const REMOTE_PAUSE: Duration = Duration::from_millis(50);
+
+/// How often a getter runs if it has read the time, or if the node was too busy for it.
+const TICK: Duration = Duration::from_secs(1);
+
+/// Longer answers are compared in their object's turn on the threads for getters.
+const COMPARED_AT_ONCE_BYTES: usize = 16 << 10;
+
+/// The memory of a watch beside its arguments, answer and keys, about.
+const WATCH_BYTES: usize = 2 << 10;
+
+/// The number of the next watch's first answer. Watches count far apart, so a watcher that moves never gets a patch for another's answer.
+static FIRST_VERSION: AtomicU64 = AtomicU64::new(0);
+
+/// One run of a getter, on any node.
+struct Run {
+    ordinal: u64,
+    outcome: Result<Vec<u8>, RpcError>,
+    reads: ReadSet,
+    has_read_caller: bool,
+    pause: Duration,
+}
+
+impl Local {
+    /// Sends the answer of a getter, and again whenever it has changed.
+    pub(crate) async fn follow_answer(self: Arc<Self>, query: Query, sink: EventSink) -> Result<(), RpcError> {
+        let Some(_arguments) = sink.hold(query.arguments.len()) else { return Ok(()) };
+        let (dismissal, mut dismissed) = oneshot::channel();
+        let shared = self.join_watch(query.anonymous(), sink.clone(), query.caller.map(|_| dismissal));
+        let is_dismissed = tokio::select! {
+            Ok(()) = &mut dismissed => true,
+            // It also ends when all its watchers were dismissed.
+            () = shared.watch.ended.cancelled() => dismissed.try_recv().is_ok(),
+        };
+        drop(shared);
+        if is_dismissed {
+            self.join_watch(query, sink, None).watch.ended.cancelled().await;
+        }
+        // The client learns the cause when it subscribes again.
+        Err(RpcError::new(ErrorKind::Behind, "the getter can no longer be followed"))
+    }
+
+    /// Joins a watch, and starts its task if it is new.
+    fn join_watch(
+        self: &Arc<Self>,
+        query: Query,
+        sink: EventSink,
+        dismissal: Option<oneshot::Sender<()>>,
+    ) -> Watcher<'_> {
+        let watcher = self.watches.join(query, sink, dismissal);
+        if watcher.is_first() {
+            let (local, watch) = (self.clone(), watcher.watch.clone());
+            let guard = watch.ended.clone().drop_guard();
+            self.handle.spawn(Box::pin(async move {
+                let serve = viewer::scope(watch.query.caller, Box::pin(local.serve_watch(&watch)));
+                if let Some(Err(error)) = watch.ended.run_until_cancelled(serve).await {
+                    tracing::debug!(%error, "a watch has ended");
+                }
+                drop(guard);
+            }));
+        }
+        watcher
+    }
+
+    async fn serve_watch(self: &Arc<Self>, watch: &Watch) -> Result<(), RpcError> {
+        let (mut last, mut served, mut after) = (None::<Arc<Version>>, 0, 0);
+        loop {
+            // Later watchers wait for the next run, because they may know a newer state than this one reads.
+            let (joined, began) = (watch.issued(), Instant::now());
+            let run = self.counted(self.run_getter(&watch.query, after));
+            let Run { ordinal, outcome, reads, has_read_caller, pause } = match run.await {
+                Err(error) if matches!(error.kind, ErrorKind::Overloaded | ErrorKind::Timeout) => {
+                    sleep(TICK).await;
+                    continue;
+                }
+                run => run?,
+            };
+            if has_read_caller {
+                watch.dismiss_logged_in();
+            }
+            let waiter = self.await_change(&watch.query.object, position_of(ordinal).0, &reads);
+            // The patch is at most as long as the answer.
+            let bytes = outcome.as_ref().map_or_else(|error| error.message.len(), Vec::len).saturating_mul(2);
+            watch.charge(bytes.saturating_add(reads.bytes()).saturating_add(WATCH_BYTES));
+            let (version, first) = match last {
+                Some(last) if is_same(&last.outcome, &outcome) => {
+                    drop(outcome);
+                    (last, served)
+                }
+                last => (Arc::new(next_version(&watch.query, last, outcome).await), 0),
+            };
+            watch.send(first..joined, ordinal, &version);
+            (last, served, after) = (Some(version), joined, ordinal);
+            tokio::select! {
+                changed = waiter.changed() => changed.map(drop)?,
+                () = watch.joined.notified() => {}
+                () = sleep(TICK), if reads.is_volatile() => {}
+            }
+            if let Some(rest) = pause.checked_sub(began.elapsed()) {
+                sleep(rest).await;
+            }
+        }
+    }
+
+    /// `after`: the ordinal of the previous run. Another replica may answer this time, and be behind it.
+    async fn run_getter(&self, query: &Arc<Query>, after: u64) -> Result<Run, RpcError> {
+        let shard = query.object.shard(self.view.genesis.level);
+        if self.takes_part(shard) {
+            let (ordinal, queried) = self.query(query.clone()).await?;
+            let outcome = answer_of(&queried, ordinal);
+            let pause = Duration::from_micros(queried.fuel / FUEL_PER_US);
+            return Ok(Run {
+                ordinal,
+                outcome,
+                reads: queried.reads.clone(),
+                has_read_caller: queried.has_read_caller,
+                pause,
+            });
+        }
+        let read = ReadObject {
+            object: smt_api::convert::address_text(&query.object, self.view.hrp()),
+            method: query.method,
+            arguments: HexBytes(query.arguments.clone()),
+            read: None,
+            after: Some(Decimal(after)),
+        };
+        let Evaluation { ordinal, outcome, reads, has_read_caller } =
+            self.ask_shard(shard, EVALUATE, &read, QUESTION).await?;
+        let reads = ReadSet::new(reads.into_iter().map(|(first, last)| (first.0, last.0)).collect());
+        Ok(Run { ordinal, outcome: outcome.map(|answer| answer.0), reads, has_read_caller, pause: REMOTE_PAUSE })
+    }
+
+    /// Runs a getter that is watched at another node.
+    pub(crate) async fn evaluate(&self, read: ReadObject) -> Result<Evaluation, RpcError> {
+        self.check_fresh()?;
+        let (ordinal, queried) = self.read(read).await?;
+        let outcome = answer_of(&queried, ordinal).map(HexBytes);
+        let reads = queried.reads.ranges().iter().cloned().map(|(first, last)| (HexBytes(first), HexBytes(last)));
+        Ok(Evaluation { ordinal, outcome, reads: reads.collect(), has_read_caller: queried.has_read_caller })
+    }
+}
+
+/// Errors count as the same whatever ordinal they name.
+fn is_same(old: &Result<Vec<u8>, RpcError>, new: &Result<Vec<u8>, RpcError>) -> bool {
+    let [old, new] = [old, new]
+        .map(|outcome| outcome.as_ref().map_err(|error| (error.kind, &error.message, error.details.get("refusal"))));
+    old == new
+}
+
+async fn next_version(query: &Query, last: Option<Arc<Version>>, outcome: Result<Vec<u8>, RpcError>) -> Version {
+    let Some(last) = last else {
+        return Version { number: FIRST_VERSION.fetch_add(1 << 32, Ordering::Relaxed), outcome, patch: None };
+    };
+    let patch = match (&last.outcome, &outcome) {
+        (Ok(old), Ok(new)) if old.len().max(new.len()) <= COMPARED_AT_ONCE_BYTES => Some(patch::between(old, new)),
+        (Ok(old), Ok(new)) => {
+            let (old, new) = (old.clone(), new.clone());
+            getters::run(Turn::Getters(query.object), move || patch::between(&old, &new)).await.ok()
+        }
+        _ => None,
+    };
+    Version { number: last.number.wrapping_add(1), outcome, patch }
+}

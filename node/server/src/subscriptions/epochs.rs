@@ -1,0 +1,193 @@
+//! Topic `epochs`: the headers of one shard in order and without omissions, from now on or from an earlier epoch.
+//!
+//! Headers of the own shard are read from the store; events only trigger the read. So a client can resume by epoch, a
+//! slow reader is late but loses nothing, and a header that arrives early waits for its predecessor. If the store lacks
+//! headers, a gap is reported as soon as two newer headers are known. Those of another shard are requested one by one.
+
+use crate::payments::accounts::Local;
+use crate::router::{NodeBackend, QUESTION};
+use crate::subscriptions::unless_behind;
+use smt_api::EventSink;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::GetSnapshot;
+use smt_api::schema::{EpochEvent, Event, GapEvent, Snapshot, SnapshotQuery};
+use smt_api::wire::Decimal;
+use smt_consensus::archive;
+use smt_types::header::CertifiedHeader;
+use smt_types::{Epoch, ShardAddress};
+use tokio::sync::broadcast::error::RecvError;
+
+/// Number of headers read at once.
+const PAGE: usize = 64;
+
+/// The event for a header.
+fn event_of(certified: &CertifiedHeader) -> EpochEvent {
+    EpochEvent {
+        shard: certified.header.shard.into(),
+        epoch: Decimal(certified.header.epoch.0),
+        digest: certified.header.digest().into(),
+        supply: Decimal(u128::from(certified.header.supply.0)),
+    }
+}
+
+/// Sends headers of the own shard until the subscription or the replica ends. `from`: the first wanted epoch.
+async fn follow(local: &Local, from: Option<u64>, sink: EventSink) {
+    // Subscribe before reading the store, so that nothing is missed in between.
+    let mut news = local.handle.events.headers();
+    // Epoch 0 is the genesis, which has no header of a committee.
+    let mut next = from.map(|from| from.max(1));
+    if let Some(next) = &mut next
+        && !deliver(local, next, None, &sink).await
+    {
+        return;
+    }
+    loop {
+        let event = match news.recv().await {
+            Ok(header) => event_of(&header),
+            // The next header reveals what was missed.
+            Err(RecvError::Lagged(_)) => continue,
+            Err(RecvError::Closed) => return,
+        };
+        if !deliver(local, next.get_or_insert(event.epoch.0), Some(event), &sink).await {
+            return;
+        }
+    }
+}
+
+impl NodeBackend {
+    /// Sends headers of a shard until the subscription or the replica ends. `from`: the first wanted epoch.
+    pub(crate) async fn follow_epochs(
+        &self,
+        shard: ShardAddress,
+        from: Option<u64>,
+        sink: EventSink,
+    ) -> Result<(), RpcError> {
+        if self.here(shard) {
+            follow(&self.local, from, sink).await;
+            Ok(())
+        } else {
+            follow_elsewhere(self, shard, from, sink).await
+        }
+    }
+}
+
+/// Sends headers of another shard until the subscription ends.
+async fn follow_elsewhere(
+    backend: &NodeBackend,
+    shard: ShardAddress,
+    from: Option<u64>,
+    sink: EventSink,
+) -> Result<(), RpcError> {
+    let mut feed = backend.local.activity(shard);
+    // Of the shard alone: others have no history of it.
+    let get = async |epoch: Option<u64>| {
+        let query = SnapshotQuery { shard: shard.into(), epoch: epoch.map(Decimal), round: None };
+        backend.local.forward::<GetSnapshot>(shard, &query, QUESTION).await
+    };
+    let event = |snapshot: Snapshot| EpochEvent {
+        shard: snapshot.shard,
+        epoch: snapshot.epoch,
+        digest: snapshot.digest,
+        supply: snapshot.supply,
+    };
+    let mut next = from.map(|from| from.max(1));
+    loop {
+        let found = match get(next).await {
+            // It was deleted: the next one is the newest.
+            Err(error) if error.kind == ErrorKind::Pruned => get(None).await,
+            found => found,
+        };
+        match unless_behind(found)? {
+            Ok(snapshot) => {
+                for event in due(next.get_or_insert(snapshot.epoch.0), vec![event(snapshot)], true) {
+                    if !sink.send_in_turn(event).await {
+                        return Ok(());
+                    }
+                }
+            }
+            Err(_) => feed.changed(|activity| activity.headers).await?,
+        }
+    }
+}
+
+/// Sends pending headers of the own shard and waits for the reader. Returns `false` when it is gone. `news`: a header
+/// that may not be stored yet.
+async fn deliver(local: &Local, next: &mut u64, mut news: Option<EpochEvent>, sink: &EventSink) -> bool {
+    let shard = local.handle.node().shard;
+    loop {
+        let before = *next;
+        let expected = news.as_ref().is_some_and(|event| event.epoch.0 == before);
+        let stored =
+            if expected { Vec::new() } else { archive::headers(&local.committed(), shard, Epoch(before), PAGE) };
+        let is_last = stored.len() < PAGE;
+        let mut known: Vec<EpochEvent> = stored.iter().map(event_of).collect();
+        if is_last
+            && let Some(event) = news.take_if(|event| known.last().is_none_or(|last| last.epoch.0 < event.epoch.0))
+        {
+            known.push(event);
+        }
+        for event in due(next, known, false) {
+            if !sink.send_in_turn(event).await {
+                return false;
+            }
+        }
+        // A header that waited for this one may be stored already.
+        if *next == before || (is_last && !expected) {
+            return true;
+        }
+    }
+}
+
+/// The events to send for the headers `known` (ascending) if `next` is the next epoch to send. `is_lost`: what is missing
+/// will not come.
+fn due(next: &mut u64, known: Vec<EpochEvent>, is_lost: bool) -> Vec<Event> {
+    let newest = known.last().map_or(0, |event| event.epoch.0);
+    let mut events = Vec::new();
+    for event in known {
+        let epoch = event.epoch.0;
+        if epoch < *next {
+            continue;
+        }
+        if epoch > *next {
+            if newest < next.saturating_add(2) && !is_lost {
+                break;
+            }
+            let last = Decimal(epoch.saturating_sub(1));
+            events.push(Event::Gap(GapEvent { shard: event.shard.clone(), first: Decimal(*next), last }));
+        }
+        *next = epoch.saturating_add(1);
+        events.push(Event::Epoch(event));
+    }
+    events
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_api::describe::Describe as _;
+
+    fn sent(next: &mut u64, known: &[u64]) -> Vec<(u64, u64)> {
+        let example: EpochEvent = serde_json::from_value(EpochEvent::example()).unwrap();
+        let known = known.iter().map(|epoch| EpochEvent { epoch: Decimal(*epoch), ..example.clone() });
+        let epochs_of = |event| match event {
+            Event::Epoch(event) => (event.epoch.0, event.epoch.0),
+            Event::Gap(gap) => (gap.first.0, gap.last.0),
+            other => panic!("{other:?}"),
+        };
+        due(next, known.collect(), false).into_iter().map(epochs_of).collect()
+    }
+
+    #[test]
+    fn order_is_kept_and_what_is_missing_is_said_when_two_newer_ones_are_known() {
+        let mut next = 5;
+        assert_eq!(sent(&mut next, &[3, 4, 5, 6]), [(5, 5), (6, 6)]);
+        // 7 may still come.
+        assert!(sent(&mut next, &[8]).is_empty());
+        assert_eq!(sent(&mut next, &[7]), [(7, 7)]);
+        assert_eq!(sent(&mut next, &[8]), [(8, 8)]);
+        assert!(sent(&mut next, &[8]).is_empty());
+        assert_eq!(sent(&mut next, &[11, 12]), [(9, 10), (11, 11), (12, 12)]);
+        assert!(sent(&mut next, &[]).is_empty());
+        assert_eq!(next, 13);
+    }
+}

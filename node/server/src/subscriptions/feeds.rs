@@ -1,0 +1,166 @@
+//! Tells subscriptions when something has changed, so that none of them polls.
+//!
+//! A shard has two feeds: the keys that its log changes, and the [`Activity`] of its payments and epochs. The local replica publishes both.
+//! For another shard, a node keeps one request per feed open while anybody subscribes, which a replica answers as soon as there is news.
+//! A follower may have only two requests open, so it repeats these after a pause instead.
+
+use crate::live::lock;
+use crate::live::wakeups::{Waiter, Wakeups};
+use crate::payments::accounts::Local;
+use crate::router::QUESTION;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::wire::HexBytes;
+use smt_ledger::objects::{Journal, ReadSet};
+use smt_replica::events::Activity;
+use smt_replica::job::Unavailable;
+use smt_replica::peers::forwarded::{ACTIVITY, CHANGES, Changes, Since};
+use smt_types::{Address, ShardAddress};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+/// After this time a replica answers that there is no news, which shows that it is alive and not behind.
+const HEARTBEAT: Duration = Duration::from_secs(2);
+
+/// Pause between two requests of a replica for changed keys.
+const CHANGES_PAUSE: Duration = Duration::from_millis(10);
+
+/// Pause between all other requests.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// Most keys in one answer.
+const KEYS_MAX: usize = 2_048;
+
+impl Local {
+    /// Waits for a change of `reads`, in the shard of `object`, after the position `since` of its log.
+    pub(crate) fn await_change(self: &Arc<Self>, object: &Address, since: u64, reads: &ReadSet) -> Waiter {
+        let shard = object.shard(self.view.genesis.level);
+        let wakeups = lock(&self.wakeups).entry(shard).or_default().clone();
+        if !self.takes_part(shard) {
+            return wakeups
+                .wait(since, reads, || self.handle.spawn(self.clone().fetch_changes(shard, wakeups.clone())));
+        }
+        // Otherwise changes from before `since` would wake it.
+        if let Ok(journal) = self.journal() {
+            wakeups.advance(&journal);
+        }
+        wakeups.wait(since, reads, || drop(tokio::spawn(self.clone().relay_changes(wakeups.clone()))))
+    }
+
+    fn journal(&self) -> Result<Journal, RpcError> {
+        Ok(self.handle.live_objects()?.journal().clone())
+    }
+
+    async fn relay_changes(self: Arc<Self>, wakeups: Wakeups) {
+        while let Some(known) = wakeups.wanted() {
+            self.until_beyond(known.end()).await;
+            match self.journal() {
+                Ok(journal) => wakeups.advance(&journal),
+                Err(error) => wakeups.fail(error),
+            }
+        }
+    }
+
+    /// Returns when this replica has run an entry after `position`, or has stopped.
+    async fn until_beyond(&self, position: u64) {
+        let mut objects = self.handle.objects.clone();
+        drop(objects.wait_for(|live| live.ran() > position).await);
+    }
+
+    async fn fetch_changes(self: Arc<Self>, shard: ShardAddress, wakeups: Wakeups) {
+        let waits = !self.handle.node().is_follower();
+        while let Some(mut journal) = wakeups.wanted() {
+            match self.ask_shard(shard, CHANGES, &Since { known: journal.end(), waits }, QUESTION).await {
+                Ok(Changes { end, keys: Some(keys) }) if keys.len() <= KEYS_MAX => {
+                    journal.push(end, keys.into_iter().map(|key| key.0).collect());
+                    wakeups.advance(&journal);
+                }
+                Ok(Changes { end, .. }) => wakeups.advance(&Journal::after(end)),
+                Err(error) if error.kind == ErrorKind::Overloaded => {}
+                Err(error) => wakeups.fail(error),
+            }
+            sleep(if waits { CHANGES_PAUSE } else { PAUSE }).await;
+        }
+    }
+
+    /// Serves the feed of changed keys to another node.
+    pub(crate) async fn serve_changes(&self, Since { known, waits }: Since<u64>) -> Result<Changes, RpcError> {
+        self.check_fresh()?;
+        self.until_ran(known).await?;
+        if waits {
+            timeout(HEARTBEAT, self.until_beyond(known)).await.unwrap_or_default();
+        }
+        let journal = self.journal()?;
+        let keys = journal.since(known).and_then(|mut all| {
+            let keys: BTreeSet<&[u8]> = all.by_ref().take(KEYS_MAX).collect();
+            all.next().is_none().then(|| keys.into_iter().map(|key| HexBytes(key.to_vec())).collect())
+        });
+        Ok(Changes { end: journal.end(), keys })
+    }
+
+    /// The activity of a shard from now on.
+    pub(crate) fn activity(self: &Arc<Self>, shard: ShardAddress) -> Feed {
+        if self.takes_part(shard) {
+            return Feed::new(self.handle.events.activity());
+        }
+        let mut feeds = lock(&self.activities);
+        let feed = feeds.entry(shard).or_insert_with(|| {
+            self.handle.spawn(self.clone().fetch_activity(shard));
+            watch::Sender::default()
+        });
+        Feed::new(feed.subscribe())
+    }
+
+    async fn fetch_activity(self: Arc<Self>, shard: ShardAddress) {
+        let (mut known, waits) = (None::<Activity>, !self.handle.node().is_follower());
+        loop {
+            let found = self.ask_shard::<_, Activity>(shard, ACTIVITY, &Since { known, waits }, QUESTION).await.ok();
+            {
+                let mut feeds = lock(&self.activities);
+                let Some(feed) = feeds.get(&shard).filter(|feed| !feed.is_closed()) else {
+                    feeds.remove(&shard);
+                    return;
+                };
+                // After a failure everything counts as changed, so subscriptions look for themselves and end if the shard is gone.
+                let (payments, headers) = known
+                    .zip(found)
+                    .map_or((true, true), |(old, new)| (old.payments != new.payments, old.headers != new.headers));
+                feed.send_if_modified(|activity| activity.count(payments, headers));
+            }
+            known = found;
+            sleep(PAUSE).await;
+        }
+    }
+
+    /// Serves the feed of activity to another node.
+    pub(crate) async fn serve_activity(&self, since: Since<Option<Activity>>) -> Result<Activity, RpcError> {
+        self.check_fresh()?;
+        let mut feed = self.handle.events.activity();
+        if since.waits {
+            drop(timeout(HEARTBEAT, feed.wait_for(|now| Some(*now) != since.known)).await);
+        }
+        Ok(*feed.borrow())
+    }
+}
+
+/// A subscription's view of a shard's activity.
+pub(crate) struct Feed {
+    news: watch::Receiver<Activity>,
+    seen: Activity,
+}
+
+impl Feed {
+    fn new(news: watch::Receiver<Activity>) -> Feed {
+        let seen = *news.borrow();
+        Feed { news, seen }
+    }
+
+    /// Returns when a counter has changed since this last returned.
+    pub(crate) async fn changed(&mut self, counter: fn(&Activity) -> u64) -> Result<(), RpcError> {
+        let seen = counter(&self.seen);
+        self.seen = *self.news.wait_for(|now| counter(now) != seen).await.map_err(|_| Unavailable::Stopped)?;
+        Ok(())
+    }
+}

@@ -1,0 +1,101 @@
+//! Deletes epochs beyond the configured [`Retention`] and data that no payment needs, in small slices beside the core's thread.
+//!
+//! [`smt_consensus::prune`] decides what to delete in which order. After a crash at any point, the rest is found again.
+
+use crate::payments::accounts::Local;
+use smt_consensus::archive;
+use smt_consensus::prune::{Horizon, Pruner, Retention, Written};
+use smt_store::disk::Disk;
+use smt_store::{Durability, Reclaimer, StoreError};
+use smt_types::{Epoch, ShardAddress};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use tokio::task::block_in_place;
+use tracing::{debug, warn};
+
+/// Interval between checks for old epochs.
+const LOOK: Duration = Duration::from_secs(1);
+
+/// Pause between two slices, in which the core can commit. It waits for one slice at most.
+const PACE: Duration = Duration::from_millis(5);
+
+/// The same once a round has taken longer than [`LOOK`]: deleting has to keep up with any load.
+const HURRIED: Duration = Duration::from_millis(1);
+
+/// Rounds after which the count of written bytes is stored. A restart loses the count since, and keeps that much more for a while.
+const STORED_ROUNDS: u64 = 32;
+
+/// Runs until the replica ends and keeps the store open until then.
+pub(crate) async fn run(local: Arc<Local>, retention: Retention) {
+    if let Err(error) = prune(&local, retention).await {
+        // A damaged block or a failed store. The remaining old data does no harm.
+        let node = local.handle.node();
+        warn!(%node, error = &error as &dyn std::error::Error, "cannot delete old epochs any more");
+    }
+}
+
+async fn prune(local: &Local, retention: Retention) -> Result<(), StoreError> {
+    let (node, store) = (local.handle.node(), local.handle.store().clone());
+    let (mut disk, mut pruner) = (Disk::new(store.clone()), Pruner::new(node.shard));
+    let (mut written, mut counted, mut reclaimer) = (None, 0, Reclaimer::default());
+    for round in 0u64.. {
+        tokio::time::sleep(LOOK).await;
+        let status = local.handle.status();
+        if status.stopped.is_some() {
+            break;
+        }
+        let (decided, began) = (Epoch(status.epoch), Instant::now());
+        let restore = || block_in_place(|| Written::restore(&disk, decided, store.table_bytes().unwrap_or(0)));
+        let written = written.get_or_insert_with(restore);
+        let before = std::mem::replace(&mut counted, store.counters().bytes_written);
+        written.add(decided, counted.saturating_sub(before));
+        let retained = retention.epochs(written, decided);
+        let horizon = block_in_place(|| Horizon::new(&disk, node.shard, decided, retained));
+        let horizon = sparing(horizon, node.shard, local.handle.pulse().needed_from);
+        if retained > 0 && round.is_multiple_of(STORED_ROUNDS) {
+            disk.push([written.write()]);
+        } else if round == 0 && Written::is_stored(&disk) {
+            disk.push([Written::delete()]);
+        }
+        let mut rows = 0usize;
+        while let deleted @ 1.. = block_in_place(|| slice(&mut disk, &mut pruner, &horizon))? {
+            rows = rows.saturating_add(deleted);
+            tokio::time::sleep(if began.elapsed() < LOOK { PACE } else { HURRIED }).await;
+        }
+        if rows > 0 {
+            debug!(%node, first = horizon.epoch.0, rows, "deleted old epochs");
+        }
+        if retained > 0 {
+            block_in_place(|| reclaimer.reclaim(&store, written.forget(archive::pruned(&disk))))?;
+        }
+    }
+    Ok(())
+}
+
+/// The horizon, but not beyond a cut that other nodes have fetched here: they need all later epochs to catch up.
+fn sparing(mut horizon: Horizon, here: ShardAddress, needed_from: Option<Epoch>) -> Horizon {
+    if let Some(needed_from) = needed_from {
+        for first in [&mut horizon.epoch, &mut horizon.whole].into_iter().chain(horizon.headers.get_mut(&here)) {
+            *first = needed_from.min(*first);
+        }
+        // And the credits that were on their way then.
+        horizon.credits.clear();
+    }
+    horizon
+}
+
+/// Deletes the next slice. Returns the number of rows, 0 if nothing is left to delete.
+///
+/// # Errors
+/// [`StoreError`]. Nothing is deleted then.
+pub fn slice(disk: &mut Disk, pruner: &mut Pruner, horizon: &Horizon) -> Result<usize, StoreError> {
+    let writes = pruner.next(disk, horizon);
+    // An unreadable row looks like a missing one, and related rows would be treated wrongly.
+    if let Some(failure) = disk.failure() {
+        return Err(failure);
+    }
+    let rows = writes.len();
+    disk.push(writes);
+    disk.commit(Durability::Buffered)?;
+    Ok(rows)
+}
