@@ -7,52 +7,13 @@ use super::operate::{PATIENCE, Signing};
 use super::session::{Session, usage};
 use crate::wallet::commands::{balance_of, only_key, pay, signing_key};
 use smt_api::error::ErrorKind;
-use smt_api::methods;
-use smt_api::schema::{ByAddress, QuotaInfo};
-use smt_api::wire::AddressText;
 use smt_base::output::{Exit, Failure, say};
 use smt_client::send::Request;
 use smt_ledger::objects::{MAX_MEMO_UNITS, funding_memo, price_of, units_for};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::limits::UNIT_BYTES;
-use smt_types::{Address, Amount, Prices};
-use std::time::{Duration, Instant};
-
-/// Pause between two looks at a quota.
-const LOOK: Duration = Duration::from_millis(100);
-
-impl Session {
-    /// `None` if storage is free.
-    pub(super) fn prices(&self) -> Option<Prices> {
-        self.info.limits.prices.as_ref().map(|prices| Prices {
-            fee: Amount(prices.fee.0),
-            unit_price: Amount(prices.unit_price.0),
-            units_max: prices.units_max,
-        })
-    }
-
-    pub(super) fn quota(&self, holder: &Address) -> Result<QuotaInfo, Failure> {
-        self.remote.call::<methods::GetQuota>(&ByAddress { address: AddressText(self.show(holder)) })
-    }
-
-    /// Waits until a quota is as wanted. `None` if it is not after `patience`.
-    pub(super) fn await_quota(
-        &self,
-        holder: &Address,
-        patience: Duration,
-        is_wanted: impl Fn(&QuotaInfo) -> bool,
-    ) -> Result<Option<QuotaInfo>, Failure> {
-        let started = Instant::now();
-        loop {
-            let quota = Some(self.quota(holder)?).filter(&is_wanted);
-            if quota.is_some() || started.elapsed() > patience {
-                return Ok(quota);
-            }
-            std::thread::sleep(LOOK);
-        }
-    }
-}
+use smt_types::{Address, Amount};
 
 /// Units with their size, for people.
 pub(super) fn units(count: u32) -> String {

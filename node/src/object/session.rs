@@ -6,17 +6,21 @@ use crate::wallet::choice::Choice;
 use crate::wallet::commands::contact;
 use serde_json::Value;
 use smt_api::error::ErrorKind;
-use smt_api::schema::{NodeInfo, ObjectInfo, ObjectQuery, ReadMode, ReadObject};
+use smt_api::schema::{ByAddress, NodeInfo, ObjectInfo, ObjectQuery, QuotaInfo, ReadMode, ReadObject};
 use smt_api::wire::{AddressText, HexBytes};
 use smt_api::{convert, methods};
 use smt_base::output::{Exit, Failure, one_line};
 use smt_base::text::unless_secret;
 use smt_ledger::objects::{Description, Method, built_in, built_in_description, registry_of};
 use smt_types::address::Hrp;
-use smt_types::{Address, NetworkId, NetworkKind, ShardAddress};
+use smt_types::{Address, Amount, NetworkId, NetworkKind, Prices, ShardAddress};
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::sync::OnceLock;
+use std::time::{Duration, Instant};
+
+/// Pause between two looks at a quota.
+const LOOK: Duration = Duration::from_millis(100);
 
 /// The endpoints of a network, and what the first one has reported about itself.
 #[derive(Debug)]
@@ -166,6 +170,36 @@ impl Session {
         };
         let found = self.remote.call::<methods::ReadObject>(&params)?;
         Ok(values::read(&method.returns, &found.answer.0, self.hrp))
+    }
+
+    /// `None` if storage is free.
+    pub(super) fn prices(&self) -> Option<Prices> {
+        self.info.limits.prices.as_ref().map(|prices| Prices {
+            fee: Amount(prices.fee.0),
+            unit_price: Amount(prices.unit_price.0),
+            units_max: prices.units_max,
+        })
+    }
+
+    pub(super) fn quota(&self, holder: &Address) -> Result<QuotaInfo, Failure> {
+        self.remote.call::<methods::GetQuota>(&ByAddress { address: AddressText(self.show(holder)) })
+    }
+
+    /// Waits until a quota is as wanted. `None` if it is not after `patience`.
+    pub(super) fn await_quota(
+        &self,
+        holder: &Address,
+        patience: Duration,
+        is_wanted: impl Fn(&QuotaInfo) -> bool,
+    ) -> Result<Option<QuotaInfo>, Failure> {
+        let started = Instant::now();
+        loop {
+            let quota = Some(self.quota(holder)?).filter(&is_wanted);
+            if quota.is_some() || started.elapsed() > patience {
+                return Ok(quota);
+            }
+            std::thread::sleep(LOOK);
+        }
     }
 }
 
