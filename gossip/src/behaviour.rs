@@ -22,7 +22,9 @@ use libp2p::{
 use tokio::sync::Notify;
 
 use crate::codec::{Codec, Reading};
-use crate::config::{OTHER_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX, SpawnError, SwarmConfig, TOPICS_MAX};
+use crate::config::{
+    OTHER_PEER_REQUESTS_MAX, OTHER_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX, SpawnError, SwarmConfig, TOPICS_MAX,
+};
 use crate::frames::{self, Parts};
 use crate::handle::Shared;
 use crate::handshake::members_only::MembersOnly;
@@ -35,10 +37,8 @@ type Gossip = gossipsub::Behaviour<gossipsub::IdentityTransform, TopicFilter>;
 
 /// Streams that the peer has finished and we have not.
 const STREAMS_SPARE: usize = 4;
-/// Requests under way on the connection of a peer that is no committee member.
-const REQUESTS_PER_OTHER_PEER: usize = 2;
 /// Streams of such a peer: two for pings, its requests, and as many that are ending. Each may hold 256 KiB that nobody reads.
-const OTHER_PEER_STREAMS_MAX: usize = 2 + 3 * REQUESTS_PER_OTHER_PEER;
+const OTHER_PEER_STREAMS_MAX: usize = 2 + 3 * OTHER_PEER_REQUESTS_MAX;
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
 #[derive(NetworkBehaviour)]
@@ -159,7 +159,7 @@ fn behaviour(
         [(name("visit")?, support)],
         request_response::Config::default()
             .with_request_timeout(config.limits.stream_timeout)
-            .with_max_concurrent_streams(REQUESTS_PER_OTHER_PEER),
+            .with_max_concurrent_streams(OTHER_PEER_REQUESTS_MAX),
     );
     let ping = ping::Config::new()
         // Two lost pings end a connection. Until then a link that has healed waits for TCP's next attempt, which can take half a minute.

@@ -6,12 +6,15 @@
     circles.py --test       tests itself on a small crate with planted circles
 
 A file imports another if a path in it (`crate::`, `super::`, `self::`, or one that begins with an imported module) leads
-there. A re-exported name counts as an import of the file that defines it. In the crates under `node/`, the top-level
-modules must not form a circle either.
+there. A re-exported name counts as an import of the file that defines it.
+
+The crates under `node/` have two more rules. Their top-level modules must not form a circle either. And a call of
+`self.method()` or `Self::function()` counts as an import of the file that implements it, because it needs none. The
+cores are exempt, because the files of one state machine call each other as its steps follow each other.
 
 Comments, strings, re-exports themselves, and items or files for tests do not count. One circle is allowed: a module and
-a single file inside it may import each other, so `local/past.rs` may complete a type of `local.rs`. Any longer circle
-through `local.rs` is refused.
+a single file inside it may import each other, so `driver/events.rs` may complete a type of `driver.rs`. Any longer circle
+through `driver.rs` is refused.
 """
 
 import re
@@ -31,6 +34,9 @@ BORROWED = re.compile(r"#\[path = [^;]*;")  # A file of another crate, which is 
 INLINE = re.compile(r"^(?:pub\S* )?mod \w+ \{$.*?^\}", re.M | re.S)
 USE = re.compile(r"(\bpub(?:\(\w+\))?\s+)?\buse\s+([^;<]+);")
 PATH = re.compile(r"\b[A-Za-z_]\w*(?:::[A-Za-z_]\w*)+")
+IMPL = re.compile(r"^impl(?:<.*?>)? (?:[^{]+? for )?(\w+)[^{]*\{$(.*?)^\}", re.M | re.S)
+METHOD = re.compile(r"^    (?:\w+(?:\(\w+\))? )*fn (\w+)", re.M)
+CALL = re.compile(r"\b(?:self\s*\.|Self::)(\w+)(?:::<[^(]*>)?\(")
 
 
 def source(path):
@@ -104,6 +110,20 @@ class Crate:
             return self.resolve(at, self.names[at][rest[0]] + rest[1:]) or at
         return at
 
+    def calls(self):
+        """For each module the modules that implement the methods which it calls on its own types."""
+        blocks = [
+            (module, (self.resolve(module, [name]) or module, name), body)
+            for module, text in self.texts.items()
+            for name, body in IMPL.findall(text)
+        ]
+        homes = {(type, method): module for module, type, body in blocks for method in METHOD.findall(body)}
+        graph = {module: set() for module in self.texts}
+        for module, type, body in blocks:
+            own = set(METHOD.findall(body))
+            graph[module] |= {homes.get((type, method)) for method in set(CALL.findall(body)) - own} - {None, module}
+        return graph
+
     def imports(self):
         """For each module the modules whose files it imports."""
         graph = {}
@@ -134,14 +154,17 @@ def circle(graph):
     return min(found, key=len, default=[])
 
 
-def check(folder, with_modules=True):
+def check(folder, is_strict=True):
     """A sentence for each circle in the library and the program of a `src` folder."""
     roots = [root for root in (folder / "lib.rs", folder / "main.rs") if root.exists()]
     found = [] if roots else [f"{folder}: there is neither a lib.rs nor a main.rs"]
     for root in roots:
-        files, tops = Crate(root).imports(), {}
+        crate, tops = Crate(root), {}
+        files = crate.imports()
+        for module, called in crate.calls().items() if is_strict else ():
+            files[module] |= called
         for module, imported in files.items():
-            if module and with_modules:
+            if module and is_strict:
                 tops.setdefault(module[:1], set()).update({to[:1] for to in imported} - {module[:1]})
         for what, way in (("modules", circle(tops)), ("files", circle(files))):
             if way:
@@ -181,6 +204,11 @@ def test():
     assert circles(b_d="use super::B;") == []
     assert circles(b_d="use super::B;", b="mod c; mod d; struct B(d::D);") == []
     assert circles(b_d="use super::B;", b="mod c; mod d; pub use c::C; struct B(C);") == ["b -> b::c -> b::d -> b"]
+    # Two files that complete one type, and call each other's methods without an import.
+    impl = "use super::B;\nimpl B {{\n    pub(crate) async fn {}(&self) {{\n        self.{}().await\n    }}\n}}"
+    with_type = "mod c; mod d; struct B;"
+    assert circles(a="", b=with_type, b_c=impl.format("f", "g"), b_d=impl.format("g", "h")) == []
+    assert circles(a="", b=with_type, b_c=impl.format("f", "g"), b_d=impl.format("g", "f")) == ["b::c -> b::d -> b::c"]
     assert ROOT / "consensus/ledger/src" in product() and ROOT / "consensus/sim/src" not in product()
 
 

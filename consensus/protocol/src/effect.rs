@@ -286,6 +286,8 @@ pub enum Event {
         /// Base units.
         amount: Amount,
     },
+    /// An applied record has arrived after the cut of its batch, and may have completed a receipt.
+    LateRecord,
     /// A cut was decided and executed.
     Decided(Epoch),
     /// A header has its quorum.

@@ -41,7 +41,7 @@ pub enum Wait {
     Lock,
     /// A gateway's full queue to empty.
     Queue,
-    /// A forwarded payment to become final, before a follower polls for it.
+    /// The answer to a forwarded call, before another replica gets the call too.
     Forwarded,
     /// The first view of a cut. On a near network, [`Params::view_timeout_us`](crate::Params::view_timeout_us) is longer.
     View,

@@ -41,7 +41,7 @@ pub struct Realm {
 macro_rules! backend_trait {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
               $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }

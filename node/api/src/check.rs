@@ -4,7 +4,13 @@ use crate::describe::names;
 use crate::error::{ErrorKind, RpcError};
 use crate::wire::BAD_ENCODING;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
+use serde_json::{Value, json};
+
+/// Most values in the parameters of a call. The longest valid list has a quarter of that.
+const VALUES_MAX: usize = 4_096;
+
+/// Longest string that need not be hex, in bytes.
+const TEXT_BYTES_MAX: usize = 4_096;
 
 /// A request with rules beyond its types.
 pub trait Check {
@@ -14,6 +20,72 @@ pub trait Check {
     /// A message with the parameter, its value and the range. It is returned as `invalid_params`.
     fn check(&self) -> Result<(), String> {
         Ok(())
+    }
+}
+
+/// Decodes parameters from their JSON text, and checks them. Time and memory stay proportional to the length of the text.
+///
+/// # Errors
+/// `invalid_params`, `bad_encoding` or `malformed_json`.
+pub fn decode<P: Check + DeserializeOwned>(params: &str) -> Result<P, RpcError> {
+    check_shape(params)?;
+    // Anything but an object takes the slow path, or else an array would be decoded as the fields in order.
+    let request = match params.starts_with('{').then(|| serde_json::from_str::<P>(params)) {
+        Some(Ok(request)) => request,
+        _ => decode_named(named(params)?)?,
+    };
+    request.check().map_err(|text| RpcError::new(ErrorKind::InvalidParams, text))?;
+    Ok(request)
+}
+
+/// Refuses parameters that no method takes, and that would be expensive to refuse later. A tree of tiny values takes a hundred times the
+/// memory of its text, and a decoder's error quotes a whole string with up to six bytes for each character.
+pub(crate) fn check_shape(params: &str) -> Result<(), RpcError> {
+    if params.len() <= TEXT_BYTES_MAX {
+        return Ok(());
+    }
+    let (mut values, mut bytes) = (0usize, params.as_bytes().iter());
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b',' | b'[' | b'{' if values >= VALUES_MAX => {
+                let text = format!("params has more than {VALUES_MAX} values");
+                return Err(RpcError::new(ErrorKind::InvalidParams, text));
+            }
+            b',' | b'[' | b'{' => values = values.saturating_add(1),
+            b'"' => check_string(&mut bytes)?,
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// Skips the rest of a string, and refuses it if it is long and not hex.
+fn check_string(bytes: &mut std::slice::Iter<'_, u8>) -> Result<(), RpcError> {
+    let (before, mut is_plain) = (bytes.len(), true);
+    loop {
+        match bytes.find(|byte| !byte.is_ascii_alphanumeric()) {
+            None | Some(b'"') => break,
+            Some(b'\\') => {
+                is_plain = false;
+                bytes.next();
+            }
+            Some(_) => is_plain = false,
+        }
+    }
+    if is_plain || before.saturating_sub(bytes.len()) <= TEXT_BYTES_MAX {
+        return Ok(());
+    }
+    Err(RpcError::new(ErrorKind::BadEncoding, format!("a string of more than {TEXT_BYTES_MAX} bytes must be hex")))
+}
+
+/// The parameters as an object. A call without any may have null or an empty array.
+fn named(params: &str) -> Result<Value, RpcError> {
+    let malformed = |error| RpcError::new(ErrorKind::MalformedJson, format!("the request is not JSON: {error}"));
+    match serde_json::from_str(params).map_err(malformed)? {
+        named @ Value::Object(_) => Ok(named),
+        Value::Null => Ok(json!({})),
+        Value::Array(list) if list.is_empty() => Ok(json!({})),
+        _ => Err(RpcError::new(ErrorKind::InvalidParams, "params must be an object with parameters by name")),
     }
 }
 

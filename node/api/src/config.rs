@@ -6,9 +6,10 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RpcConfig {
-    /// Open connections, including WebSockets.
+    /// Open connections, including WebSockets. A full endpoint closes one of the network that has most, to make room for another network.
     pub connections_max: usize,
-    /// Open connections per address (IPv6: per /64). Behind a proxy: concurrent requests and WebSockets per client.
+    /// Open connections per address. With IPv6, all limits per address hold for a /64; a /56 gets twice as much, and a /48 four times.
+    /// Behind a proxy: concurrent requests and WebSockets per client.
     pub connections_per_address_max: usize,
     /// Memory for all clients: running requests, and unsent replies and events. One half is kept for clients that use
     /// little. Of the other half, an address may use a quarter of what is free.
@@ -19,15 +20,14 @@ pub struct RpcConfig {
     pub response_bytes_max: usize,
     /// Calls per batch.
     pub batch_calls_max: usize,
-    /// Subscriptions per connection. Beyond the first 4 of each connection, an address may have as many, and all clients together
-    /// 32 times as many.
+    /// Subscriptions per connection. Each takes 2 KiB of its client's memory.
     pub subscriptions_max: usize,
     /// Events queued per subscription before its reader counts as too slow.
     pub subscription_queue_max: usize,
     /// Concurrent calls per WebSocket.
     pub socket_calls_max: usize,
-    /// Cost units per second and address; 0 for no limit. A query costs 1, a payment 10. Clients on this machine are
-    /// free, except proxies.
+    /// Cost units per second and address; 0 for no limit. A query costs 1, a payment 10, and 50 µs of a getter 1. The
+    /// time spent on an address's connections and on its subscriptions is limited too. Clients on this machine are free, except proxies.
     pub rate_per_s: u32,
     /// How much unused rate a client may save up, in milliseconds.
     pub rate_burst_ms: u32,

@@ -57,7 +57,7 @@ macro_rules! kinds {
 }
 
 kinds! {
-    /// The body is not JSON (or nests deeper than 128 levels).
+    /// The body is not JSON, or its parameters nest deeper than 128 levels.
     MalformedJson = "malformed_json", -32700, false;
     /// The body is JSON, but not a JSON-RPC 2.0 request.
     InvalidRequest = "invalid_request", -32600, false;
@@ -87,7 +87,7 @@ kinds! {
     RateLimited = "rate_limited", -32005, true;
     /// The endpoint has too many connections.
     TooManyConnections = "too_many_connections", -32005, true;
-    /// The connection, its address or the node has too many subscriptions.
+    /// The connection has too many subscriptions, or its client has no memory for another one.
     TooManySubscriptions = "too_many_subscriptions", -32005, false;
     /// The connection has too many wills.
     TooManyWills = "too_many_wills", -32005, false;
@@ -170,8 +170,8 @@ kinds! {
     UnknownShard = "unknown_shard", -32001, false;
     /// The requested item does not exist yet, such as the receipt of a payment that is not final, or the cut of a future epoch.
     NotYet = "not_yet", -32002, true;
-    /// Too few replicas of the shard answer for a quorum, or this one accepts no payments now. The payment may still be
-    /// processed. Sending the same bytes again, here or to another replica, is safe.
+    /// Too few replicas of the shard answer for a quorum, or this one accepts no payments now. The outcome is unknown: the payment or
+    /// operation may still be processed. Sending the same bytes again, here or to another replica, is safe.
     ShardUnavailable = "shard_unavailable", -32002, true;
     /// The node has too much work queued; the message names the limit. It has not kept the payment or operation. Other replicas
     /// may still hold an operation, so send the same bytes again.
@@ -199,6 +199,20 @@ impl fmt::Display for ErrorKind {
     }
 }
 
+/// Longest message of an error, in bytes. A message may quote the request, so a longer one loses its middle.
+pub const MESSAGE_BYTES_MAX: usize = 1 << 10;
+
+fn shortened(message: String) -> String {
+    const ELLIPSIS: &str = " … ";
+    const KEPT: usize = (MESSAGE_BYTES_MAX - ELLIPSIS.len()) / 2;
+    if message.len() <= MESSAGE_BYTES_MAX {
+        return message;
+    }
+    let (head, _) = message.split_at(message.floor_char_boundary(KEPT));
+    let (_, tail) = message.split_at(message.ceil_char_boundary(message.len().saturating_sub(KEPT)));
+    [head, ELLIPSIS, tail].concat()
+}
+
 /// An error as it is sent.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{} ({kind})", smt_base::output::one_line(message))]
@@ -219,7 +233,8 @@ impl RpcError {
     /// An error of `kind`.
     #[must_use]
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> RpcError {
-        RpcError { kind, message: message.into(), retryable: kind.retryable(), stage: None, details: BTreeMap::new() }
+        let message = shortened(message.into());
+        RpcError { kind, message, retryable: kind.retryable(), stage: None, details: BTreeMap::new() }
     }
 
     /// Adds the stage reached.
@@ -265,7 +280,7 @@ impl Serialize for RpcError {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         Wire {
             code: self.kind.code(),
-            message: self.message.clone(),
+            message: shortened(self.message.clone()),
             data: Some(WireData {
                 kind: self.kind.word().to_owned(),
                 retryable: self.retryable,

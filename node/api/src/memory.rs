@@ -2,16 +2,24 @@
 //!
 //! A quarter is divided equally among connections. What a connection needs beyond that counts for its client's address, so that more
 //! connections do not get a client more. Another quarter gives up to 256 addresses a part each. Of the remaining half, an address may use a
-//! quarter of what is free at that moment. Requests beyond that are refused; nothing waits for memory.
+//! quarter of what is free at that moment, its /56 a third, and its /48 a half. Requests beyond that are refused; nothing waits for memory.
 
 use crate::error::{ErrorKind, RpcError};
+use ipnet::IpNet;
+use smt_base::host::client_networks;
 use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// One client may use 1/SHARE of the free memory in the common half.
-const SHARE: usize = 4;
+/// The memory of a running call beside its parameters, about. It also covers a reply of up to this length.
+pub const CALL_BYTES: usize = 4 << 10;
+
+/// What a client and each wider network around it may hold: so many parts, and the free memory of the common half divided by so much.
+const LIMITS: [(usize, usize); 3] = [(1, 4), (2, 3), (4, 2)];
+
+/// Numbers the connections of all accounts.
+static CONNECTIONS: AtomicU64 = AtomicU64::new(0);
 
 /// Most parts. More would be too small for an ordinary reply.
 const PARTS_MAX: usize = 256;
@@ -25,7 +33,6 @@ pub struct Memory {
     guaranteed: usize,
     /// Each client's own part.
     part: usize,
-    next_connection: AtomicU64,
 }
 
 #[derive(Debug, Default)]
@@ -33,13 +40,13 @@ struct Used {
     guaranteed: usize,
     parts: usize,
     common: usize,
-    /// What each client holds beyond the guarantees of its connections. Never 0.
+    /// What each client and each network holds beyond the guarantees of its connections. Never 0.
     clients: HashMap<Client, usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Client {
-    Address(IpAddr),
+    Network(IpNet),
     Connection(u64),
 }
 
@@ -47,7 +54,8 @@ enum Client {
 #[derive(Clone, Debug)]
 pub struct Share {
     connection: Arc<Connection>,
-    client: Client,
+    /// The client, and the wider networks around it.
+    clients: Arc<[Client]>,
 }
 
 #[derive(Debug)]
@@ -66,11 +74,11 @@ pub struct Charge {
 }
 
 impl Memory {
-    /// An account of `max` bytes for at most `connections` connections.
+    /// An account of `max` bytes for at most `connections` connections. With 0, there are no guarantees for connections.
     pub fn new(max: usize, connections: usize) -> Arc<Memory> {
-        let [guaranteed, part] =
-            [connections, connections.min(PARTS_MAX)].map(|count| (max / 4).checked_div(count).unwrap_or(0));
-        Arc::new(Memory { used: Mutex::default(), max, guaranteed, part, next_connection: AtomicU64::new(0) })
+        let parts = if connections == 0 { PARTS_MAX } else { connections.min(PARTS_MAX) };
+        let [guaranteed, part] = [connections, parts].map(|count| (max / 4).checked_div(count).unwrap_or(0));
+        Arc::new(Memory { used: Mutex::default(), max, guaranteed, part })
     }
 
     /// Bytes used now.
@@ -82,12 +90,15 @@ impl Memory {
         self.used.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether a client that holds `held` bytes may take `more`.
-    fn has_room(&self, used: &Used, held: usize, more: usize) -> bool {
+    /// Whether a client and its networks may take `more` bytes.
+    fn has_room(&self, used: &Used, clients: &[Client], more: usize) -> bool {
         let free = (self.max / 2).saturating_sub(used.common);
+        let is_within = |(client, (parts, divisor)): (&Client, (usize, usize))| {
+            let max = self.part.saturating_mul(parts).saturating_add(free.checked_div(divisor).unwrap_or(0));
+            used.held_by(*client).saturating_add(more) <= max
+        };
         let total = used.parts.saturating_add(used.common).saturating_add(more);
-        held.saturating_add(more).saturating_sub(self.part) <= free / SHARE
-            && total <= self.max.saturating_sub(self.max / 4)
+        clients.iter().zip(LIMITS).all(is_within) && total <= self.max.saturating_sub(self.max / 4)
     }
 }
 
@@ -100,28 +111,42 @@ impl Used {
         self.clients.get(&client).copied().unwrap_or(0)
     }
 
-    fn set(&mut self, client: Client, bytes: usize, part: usize) {
-        let before = if bytes == 0 { self.clients.remove(&client) } else { self.clients.insert(client, bytes) };
-        let before = before.unwrap_or(0);
-        self.parts = self.parts.saturating_add(bytes.min(part)).saturating_sub(before.min(part));
-        self.common =
-            self.common.saturating_add(bytes.saturating_sub(part)).saturating_sub(before.saturating_sub(part));
+    /// Changes what a client and its networks hold.
+    fn change(&mut self, clients: &[Client], part: usize, change: impl Fn(usize) -> usize) {
+        for (level, &client) in clients.iter().enumerate() {
+            let before = self.clients.remove(&client).unwrap_or(0);
+            let after = change(before);
+            self.clients.extend((after > 0).then_some((client, after)));
+            if level == 0 {
+                self.parts = self.parts.saturating_add(after.min(part)).saturating_sub(before.min(part));
+                self.common =
+                    self.common.saturating_add(after.saturating_sub(part)).saturating_sub(before.saturating_sub(part));
+            }
+        }
     }
 }
 
 impl Share {
     /// An empty account for a new connection, which counts as a client of its own.
     pub fn of(memory: &Arc<Memory>) -> Share {
-        Share {
-            connection: Arc::new(Connection { of: memory.clone(), guaranteed: AtomicUsize::new(0) }),
-            client: Client::Connection(memory.next_connection.fetch_add(1, Ordering::Relaxed)),
-        }
+        Share::new(memory, Arc::new([Client::Connection(CONNECTIONS.fetch_add(1, Ordering::Relaxed))]))
     }
 
-    /// The same connection, counted together with all others of this address.
+    /// The same client's account in another memory.
+    #[must_use]
+    pub fn within(&self, memory: &Arc<Memory>) -> Share {
+        Share::new(memory, self.clients.clone())
+    }
+
+    fn new(memory: &Arc<Memory>, clients: Arc<[Client]>) -> Share {
+        Share { connection: Arc::new(Connection { of: memory.clone(), guaranteed: AtomicUsize::new(0) }), clients }
+    }
+
+    /// The same connection, counted together with all others of this address and of its networks.
     #[must_use]
     pub fn for_address(&self, address: IpAddr) -> Share {
-        Share { connection: self.connection.clone(), client: Client::Address(address) }
+        let clients = client_networks(address).map(|(network, _)| Client::Network(network)).collect();
+        Share { connection: self.connection.clone(), clients }
     }
 
     /// Takes `bytes` more.
@@ -134,17 +159,17 @@ impl Share {
         let guaranteed = bytes.min(of.guaranteed.saturating_sub(own.load(Ordering::Relaxed)));
         let beyond = bytes.saturating_sub(guaranteed);
         if beyond > 0 {
-            let held = used.held_by(self.client);
-            if !of.has_room(&used, held, beyond) {
+            if !of.has_room(&used, &self.clients, beyond) {
+                let held = self.clients.first().map_or(0, |client| used.held_by(*client));
                 let text = format!(
-                    "no memory for {bytes} bytes: this client uses {}, and all together use {} of {} (memory_bytes_max); read the pending answers, or ask for less at once",
+                    "no memory for {bytes} bytes: this client uses {}, and all together use {} of {}; read the pending answers, or ask for less at once",
                     held.saturating_add(own.load(Ordering::Relaxed)),
                     used.all(),
                     of.max
                 );
                 return Err(RpcError::new(ErrorKind::Overloaded, text).with("max", of.max));
             }
-            used.set(self.client, held.saturating_add(beyond), of.part);
+            used.change(&self.clients, of.part, |held| held.saturating_add(beyond));
         }
         used.guaranteed = used.guaranteed.saturating_add(guaranteed);
         own.fetch_add(guaranteed, Ordering::Relaxed);
@@ -164,8 +189,8 @@ impl Charge {
         let (guaranteed, beyond) = (bytes.min(self.guaranteed), bytes.saturating_sub(self.guaranteed).min(self.beyond));
         let mut used = of.lock();
         if beyond < self.beyond {
-            let held = used.held_by(self.share.client).saturating_sub(self.beyond).saturating_add(beyond);
-            used.set(self.share.client, held, of.part);
+            let freed = self.beyond.saturating_sub(beyond);
+            used.change(&self.share.clients, of.part, |held| held.saturating_sub(freed));
         }
         let freed = self.guaranteed.saturating_sub(guaranteed);
         used.guaranteed = used.guaranteed.saturating_sub(freed);
@@ -203,6 +228,21 @@ mod tests {
         assert!(held.iter().all(|charges| !charges.is_empty()));
         assert!(connect(200).take(256 << 10).is_ok());
         drop(held);
+        assert!(memory.used() == 0 && memory.lock().clients.is_empty());
+    }
+
+    #[test]
+    fn a_site_with_many_networks_leaves_most_memory_to_others_and_a_machine_some_to_its_neighbours() {
+        const MAX: usize = 256 << 20;
+        let memory = Memory::new(MAX, 0);
+        let connect =
+            |site: u16, subnet: u16| Share::of(&memory).for_address([0x2001, 0xdb8, site, subnet, 0, 0, 0, 1].into());
+        let fill = |share: Share| std::iter::from_fn(|| share.take(64 << 10).ok()).collect::<Vec<_>>();
+        let machine = fill(connect(0, 0));
+        assert!(connect(0, 1).take(1 << 20).is_ok());
+        let site: Vec<_> = (0..=u16::MAX).step_by(7).map(|subnet| fill(connect(0, subnet))).collect();
+        assert!(memory.used() < MAX / 5 && connect(1, 0).take(8 << 20).is_ok());
+        drop((machine, site));
         assert!(memory.used() == 0 && memory.lock().clients.is_empty());
     }
 

@@ -4,7 +4,7 @@
 
 use super::error::ErrorKind::*;
 use crate::access::Audience;
-use crate::check::Check;
+use crate::check::{Check, check_shape};
 use crate::describe::{Describe as _, names};
 use crate::error::ErrorKind;
 use crate::schema;
@@ -43,7 +43,7 @@ impl Permission {
 /// For whom a replica answers a method about its shard, when another node's client has called it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Forwarding {
-    /// Nobody: the node that was called answers by itself.
+    /// Nobody: the node that was called answers by itself, or makes internal calls.
     Never,
     /// Other replicas.
     Replicas,
@@ -170,50 +170,59 @@ const PAYMENT_ERRORS: &[ErrorKind] = &[
 const ACCOUNT_ERRORS: &[ErrorKind] = &[BadAddress, WrongPrefix, UnknownAccount, ShardUnavailable];
 
 /// Passes the rows to a macro: first the methods of the back end, then those of the server itself.
+///
+/// The fourth column of a back end's method says how a request names its shard, and which nodes can answer it:
+///
+/// | column | the request is answered by |
+/// | --- | --- |
+/// | `Own` | the node that was called |
+/// | `Cuts(field)` | any node of the shard that the field names: by an address, by the shard's word, or by a payment's id |
+/// | `Live(field)` | a replica of that shard, because followers have only its cuts |
+/// | `Custom` | the nodes that a function of the server's router chooses |
 #[macro_export]
 macro_rules! for_each_method {
     ($callback:path) => {
         $callback! {
             backend {
-                "smt_submitTransaction", SubmitTransaction, submit_transaction, Never, Nothing,
+                "smt_submitTransaction", SubmitTransaction, submit_transaction, Custom, Never, Nothing,
                     schema::SubmitTransaction => schema::Submitted,
                     Write, Anyone, 10, None, PAYMENT_ERRORS,
                     "Submits a signed payment and answers when it has reached the wanted stage. Any endpoint accepts payments \
              of all shards. Sending the same bytes again is always safe: the answer is the stage that the payment has reached.";
-                "smt_submitTransactions", SubmitTransactions, submit_transactions, Followers, Nothing,
+                "smt_submitTransactions", SubmitTransactions, submit_transactions, Custom, Never, Nothing,
                     schema::SubmitTransactions => schema::SubmittedAll,
                     Write, Anyone, 10, Some("payments"), PAYMENT_ERRORS,
                     "Submits many signed payments and answers with one result for each.";
-                "smt_getAccount", GetAccount, get_account, Followers, Present,
+                "smt_getAccount", GetAccount, get_account, Custom, Followers, Present,
                     schema::ByAddress => schema::Account,
                     Read, Anyone, 1, None, ACCOUNT_ERRORS,
                     "An account: its spendable balance, next seq, incoming payments, and its state in the newest cut.";
-                "smt_getAccountHistory", GetAccountHistory, get_account_history, Followers, Present,
+                "smt_getAccountHistory", GetAccountHistory, get_account_history, Custom, Followers, Present,
                     schema::AccountHistory => schema::History,
                     Read, Anyone, 5, None, &[BadAddress, WrongPrefix, Pruned, ShardUnavailable],
                     "An account's payments that are in a cut, in pages: newest first, or oldest first to follow an account with `after`. A payment appears a second or two after it is final. Empty for an address that has never received a payment.";
-                "smt_getTransaction", GetTransaction, get_transaction, Followers, Past,
+                "smt_getTransaction", GetTransaction, get_transaction, Custom, Followers, Past,
                     schema::ById => schema::Transaction,
                     Read, Anyone, 1, None, &[UnknownTransaction, Pruned, ShardUnavailable],
                     "A payment and the stage it has reached.";
-                "smt_getTransactions", GetTransactions, get_transactions, Never, Present,
+                "smt_getTransactions", GetTransactions, get_transactions, Own, Never, Present,
                     schema::ByIds => schema::Transactions,
                     Read, Anyone, 1, Some("ids"), &[ShardUnavailable],
                     "Many payments and the stages they have reached. The node answers only from its own shard, so query a replica \
              of the payers' shard.";
-                "smt_getTiming", GetTiming, get_timing, Followers, Past,
+                "smt_getTiming", GetTiming, get_timing, Live(id), Followers, Past,
                     schema::ById => schema::Timing,
                     Read, Anyone, 5, None, &[UnknownTransaction, Pruned, ShardUnavailable],
                     "When a payment was made, and its time to `final` as its gateway has measured it.";
-                "smt_getReceipt", GetReceipt, get_receipt, Followers, Past,
+                "smt_getReceipt", GetReceipt, get_receipt, Live(id), Followers, Past,
                     schema::ById => schema::ReceiptReply,
                     Read, Anyone, 2, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, ShardUnavailable],
                     "The receipt of a final payment. It can be verified offline with the committee in the genesis.";
-                "smt_getProof", GetProof, get_proof, Followers, Past,
+                "smt_getProof", GetProof, get_proof, Cuts(address), Followers, Past,
                     schema::ByAddress => schema::Proof,
                     Read, Anyone, 5, None, &[BadAddress, WrongPrefix, NotYet, ShardUnavailable],
                     "Proves an account's state with the newest certified header of its shard, or proves that an address has no account.";
-                "smt_submitOperation", SubmitOperation, submit_operation, Followers, Past,
+                "smt_submitOperation", SubmitOperation, submit_operation, Custom, Never, Past,
                     schema::SubmitOperation => schema::OperationResult,
                     Write, Anyone, 10, None, &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, UnknownObject, SeqUsed, SeqConflict,
                                        SeqTooHigh, ExpiresTooLate, OperationExpired, OutcomeUnknown, Refused, NoSuchMethod, InvalidArguments, OutOfFuel,
@@ -221,151 +230,151 @@ macro_rules! for_each_method {
                     "Submits a signed operation on a shared object and answers when it has run. All replicas run the same operations in the \
              same order. Sending the same bytes again is always safe: they run at most once. After the operation's expiry the node only \
              looks its outcome up by id, in a confirmed read. It gives the same answer while it keeps that outcome, and `outcome_unknown` later.";
-                "smt_getTime", GetTime, get_time, Followers, Nothing,
+                "smt_getTime", GetTime, get_time, Cuts(object), Followers, Nothing,
                     schema::ObjectQuery => schema::ShardTime,
                     Read, Anyone, 1, None, &[BadAddress, WrongPrefix, ShardUnavailable],
                     "The time of an object's shard. Compute an operation's expiry from it, and request it again every minute: your own clock may \
              be wrong, and after an error of its clocks a shard's time is ahead and runs at half speed.";
-                "smt_getOperation", GetOperation, get_operation, Followers, Past,
+                "smt_getOperation", GetOperation, get_operation, Custom, Followers, Past,
                     schema::OperationQuery => schema::OperationRecord,
                     Read, Redacted, 2, None, &[LoginRequired, BadAddress, WrongPrefix, UnknownObject, UnknownOperation, ShardUnavailable],
                     "An operation that has run, with its outcome.";
-                "smt_getOperationAt", GetOperationAt, get_operation_at, Followers, Past,
+                "smt_getOperationAt", GetOperationAt, get_operation_at, Custom, Followers, Past,
                     schema::OrdinalQuery => schema::OperationRecord,
                     Read, Redacted, 10, None, &[LoginRequired, UnknownShard, UnknownOperation, ShardUnavailable],
                     "The operation that has run at an ordinal, with its outcome.";
-                "smt_getOperations", GetOperations, get_operations, Followers, Present,
+                "smt_getOperations", GetOperations, get_operations, Live(object), Followers, Present,
                     schema::OperationsQuery => schema::Operations,
                     Read, Owner, 10, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, Pruned, ShardUnavailable],
                     "The operations of a shared object in order, in pages. A page may be short or empty although more follow, because the node scans \
              a limited part of the log per call. The end is reached when `next` is the `from` of the call. With `before`, the newest come first, \
              however busy other objects are.";
-                "smt_readObject", ReadObject, read_object, Followers, Present,
+                "smt_readObject", ReadObject, read_object, Live(object), Followers, Present,
                     schema::ReadObject => schema::ObjectAnswer,
                     Read, Anyone, 5, None, &[LoginRequired, BadAddress, WrongPrefix, UnknownObject, Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped,
                                      Expired, ShardUnavailable],
                     "Calls a method of a shared object that only reads. It is not recorded in the log, and needs a login only if it asks for its caller.";
-                "smt_getObject", GetObject, get_object, Followers, Present,
+                "smt_getObject", GetObject, get_object, Live(object), Followers, Present,
                     schema::ObjectQuery => schema::ObjectInfo,
                     Read, Redacted, 2, None, &[BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
                     "A shared object's interface and owner.";
-                "smt_getProgram", GetProgram, get_program, Followers, Past,
+                "smt_getProgram", GetProgram, get_program, Live(object), Followers, Past,
                     schema::ProgramQuery => schema::ProgramReply,
                     Read, Anyone, 10, None, &[BadAddress, WrongPrefix, UnknownProgram, ShardUnavailable],
                     "A program that was published in the node's shard, or in that of `object`.";
-                "smt_getQuota", GetQuota, get_quota, Followers, Present,
+                "smt_getQuota", GetQuota, get_quota, Custom, Followers, Present,
                     schema::ByAddress => schema::QuotaInfo,
                     Read, Anyone, 2, None, &[BadAddress, WrongPrefix, ShardUnavailable],
                     "The storage of an object, or of a key in the node's shard: units, use, deposit, and the present price.";
-                "smt_getObjectState", GetObjectState, get_object_state, Followers, Present,
+                "smt_getObjectState", GetObjectState, get_object_state, Live(object), Followers, Present,
                     schema::ObjectStateQuery => schema::ObjectState,
                     Read, Owner, 20, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
                     "The state of a shared object, in pages. Operations may run between two pages.";
-                "smt_getScheduledCalls", GetScheduledCalls, get_scheduled_calls, Followers, Present,
+                "smt_getScheduledCalls", GetScheduledCalls, get_scheduled_calls, Live(object), Followers, Present,
                     schema::ObjectQuery => schema::ScheduledCalls,
                     Read, Owner, 20, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
                     "The next calls that a shared object has scheduled.";
-                "smt_replayOperation", ReplayOperation, replay_operation, Followers, Past,
+                "smt_replayOperation", ReplayOperation, replay_operation, Live(object), Followers, Past,
                     schema::ReplayQuery => schema::Replayed,
                     Read, Owner, 50, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, UnknownOperation, Pruned, ShardUnavailable],
                     "Replays an operation from the last few minutes, and returns the entries that it read and changed.";
-                "smt_getObjectProof", GetObjectProof, get_object_proof, Followers, Past,
+                "smt_getObjectProof", GetObjectProof, get_object_proof, Live(object), Followers, Past,
                     schema::ObjectProofQuery => schema::Proof,
                     Read, SoleOwner, 5, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, NotYet, ShardUnavailable],
                     "Proves a value in a shared object's state with the newest certified header of its shard, or proves that there is none.";
-                "smt_getPaymentProof", GetPaymentProof, get_payment_proof, Replicas, Past,
+                "smt_getPaymentProof", GetPaymentProof, get_payment_proof, Cuts(id), Replicas, Past,
                     schema::ById => schema::PaymentProof,
                     Read, Anyone, 20, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, NotAvailable, ShardUnavailable],
                     "Proves a payment with the newest proven state: the payer has signed it, and its shard has applied it. The proof can be \
              verified offline with the genesis hash.";
-                "smt_getSeqProof", GetSeqProof, get_seq_proof, Replicas, Past,
+                "smt_getSeqProof", GetSeqProof, get_seq_proof, Cuts(id), Replicas, Past,
                     schema::ById => schema::SeqProof,
                     Read, Anyone, 20, None, &[UnknownTransaction, Pruned, NotYet, ShardUnavailable],
                     "Proves what consumed the seq of a payment (the payment itself, another one, or nothing) with the newest certified header \
              of the payer's shard. A wallet signs a payment again only if this proves that the first one will never be applied.";
-                "smt_getLink", GetLink, get_link, Followers, Past,
+                "smt_getLink", GetLink, get_link, Custom, Followers, Past,
                     schema::LinkQuery => schema::Link,
                     Read, Anyone, 20, None, &[UnknownShard, NotYet, Pruned, ShardUnavailable],
                     "Proves that a shard's state of one epoch continues that of an earlier epoch: its history begins with the earlier history, \
              and hand-overs lead from the earlier committee to its own.";
-                "smt_getSnapshot", GetSnapshot, get_snapshot, Followers, Past,
+                "smt_getSnapshot", GetSnapshot, get_snapshot, Custom, Followers, Past,
                     schema::SnapshotQuery => schema::Snapshot,
                     Read, Anyone, 2, None, &[UnknownShard, NotYet, Pruned, NotAvailable, ShardUnavailable],
                     "A shard's certified snapshot header of one epoch.";
-                "smt_getHandOvers", GetHandOvers, get_hand_overs, Followers, Nothing,
+                "smt_getHandOvers", GetHandOvers, get_hand_overs, Custom, Followers, Nothing,
                     schema::HandOversQuery => schema::HandOvers,
                     Read, Anyone, 2, None, &[UnknownShard],
                     "The changes of a shard's committee since genesis. They can be verified offline, and establish the committee's current keys.";
-                "smt_getGlobalCut", GetGlobalCut, get_global_cut, Followers, Present,
+                "smt_getGlobalCut", GetGlobalCut, get_global_cut, Custom, Followers, Present,
                     schema::GlobalCutQuery => schema::GlobalCut,
                     Read, Anyone, 5, None, &[NotYet, UnknownShard, InvalidParams, ShardUnavailable],
                     "The state of the whole network, or of a triangle of shards, in one round of about a second: its root, its parts, and its \
              totals, which confirm that no money has appeared or vanished.";
-                "smt_getGlobalProof", GetGlobalProof, get_global_proof, Never, Nothing,
+                "smt_getGlobalProof", GetGlobalProof, get_global_proof, Own, Never, Nothing,
                     schema::Empty => schema::GlobalProof,
                     Read, Anyone, 1, None, &[NotYet, NotAvailable],
                     "The newest recursive proof of the whole network's state. It can be verified offline with the genesis hash.";
-                "smt_getTriangleProof", GetTriangleProof, get_triangle_proof, Followers, Nothing,
+                "smt_getTriangleProof", GetTriangleProof, get_triangle_proof, Custom, Followers, Nothing,
                     schema::TriangleProofQuery => schema::TriangleProof,
                     Read, Anyone, 5, None, &[NotYet, NotAvailable, UnknownShard, ShardUnavailable],
                     "A triangle's proof with the headers or proofs that it was made from. Provers continue from it.";
-                "smt_submitTriangleProof", SubmitTriangleProof, submit_triangle_proof, Followers, Nothing,
+                "smt_submitTriangleProof", SubmitTriangleProof, submit_triangle_proof, Custom, Followers, Nothing,
                     schema::TriangleProof => schema::SubmittedProof,
                     Write, Anyone, 50, None, &[NotYet, NotAvailable, UnknownShard, ShardUnavailable],
                     "Submits a triangle's proof, made by `smt-node prove`. Anybody may do so at any endpoint, because nodes verify it.";
-                "smt_getStateParts", GetStateParts, get_state_parts, Followers, Nothing,
+                "smt_getStateParts", GetStateParts, get_state_parts, Cuts(shard), Followers, Nothing,
                     schema::StatePartsQuery => schema::StatePartsReply,
                     Read, Anyone, 1, None, &[UnknownShard, ShardUnavailable],
                     "The roots that make up a shard's state in a recent epoch. Provers compare them to skip shards that have not changed.";
-                "smt_getProofStatus", GetProofStatus, get_proof_status, Never, Nothing,
+                "smt_getProofStatus", GetProofStatus, get_proof_status, Own, Never, Nothing,
                     schema::Empty => schema::ProofStatus,
                     Read, Anyone, 1, None, &[],
                     "The age of this node's newest proof or why it has none, and whether a prover works for it.";
-                "smt_getActivity", GetActivity, get_activity, Followers, Nothing,
+                "smt_getActivity", GetActivity, get_activity, Custom, Followers, Nothing,
                     schema::ActivityQuery => schema::Activity,
                     Read, Redacted, 20, None, &[UnknownShard, ShardUnavailable],
                     "The newest payments and operations, the busiest objects, and the rates and times to `final` of the last five minutes, of the \
              network or of one shard. Replicas report them from memory, without proofs.";
-                "smt_getEvidence", GetEvidence, get_evidence, Never, Nothing,
+                "smt_getEvidence", GetEvidence, get_evidence, Own, Never, Nothing,
                     schema::Empty => schema::Evidence,
                     Read, Redacted, 5, None, &[],
                     "The evidence of misbehaviour that this node has.";
-                "smt_getSeats", GetSeats, get_seats, Never, Nothing,
+                "smt_getSeats", GetSeats, get_seats, Own, Never, Nothing,
                     schema::Empty => schema::Seats,
                     Read, Anyone, 5, None, &[],
                     "The seats and rules of this node's shard, and who approves which change of them.";
-                "smt_getPeers", GetPeers, get_peers, Never, Nothing,
+                "smt_getPeers", GetPeers, get_peers, Own, Never, Nothing,
                     schema::Empty => schema::Peers,
                     Read, Anyone, 1, None, &[],
                     "The peers of this node.";
-                "smt_getBootnodes", GetBootnodes, get_bootnodes, Never, Nothing,
+                "smt_getBootnodes", GetBootnodes, get_bootnodes, Own, Never, Nothing,
                     schema::Empty => schema::Bootnodes,
                     Read, Anyone, 5, None, &[],
                     "Addresses through which a new node can join. Each is signed by its replica, so the endpoint need not be trusted.";
-                "smt_faucet", CallFaucet, faucet, Replicas, Nothing,
+                "smt_faucet", CallFaucet, faucet, Custom, Replicas, Nothing,
                     schema::Faucet => schema::Submitted,
                     Write, Anyone, 50, None, &[BadAddress, WrongPrefix, FaucetLimit, FaucetDrained, NotAvailable, AmountZero,
                                        InsufficientFunds, SelfPayment, ShardUnavailable, Expired],
                     "Pays an address from the faucet's account, on a development or test network. It creates no money. Each call is a new payment, \
-             so do not repeat it after `timeout`: the payment continues.";
-                "smt_getDevelopmentAccounts", GetDevelopmentAccounts, get_development_accounts, Never, Nothing,
+             so repeat it only after an error that is `retryable`: the faucet has then paid nothing.";
+                "smt_getDevelopmentAccounts", GetDevelopmentAccounts, get_development_accounts, Own, Never, Nothing,
                     schema::Empty => schema::DevelopmentAccounts,
                     Read, Anyone, 2, None, &[],
                     "The funded accounts of `smt-node dev`, with their secret keys.";
-                "smt_getReplica", GetReplica, get_replica, Never, Nothing,
+                "smt_getReplica", GetReplica, get_replica, Custom, Never, Nothing,
                     schema::ReplicaQuery => schema::NodeInfo,
                     Read, Anyone, 2, None, &[UnknownShard, ShardUnavailable],
                     "Fetches `smt_nodeInfo` from another replica. A node of a network with more than 27 replicas reaches only its own committee \
              and the replicas of its own index in other shards.";
-                "smt_nodeInfo", GetNodeInfo, node_info, Followers, Nothing,
+                "smt_nodeInfo", GetNodeInfo, node_info, Own, Followers, Nothing,
                     schema::Empty => schema::NodeInfo,
                     Read, Anyone, 1, None, &[],
                     "The network, this node's shard and index, and whether it is ready.";
-                "smt_getCounters", GetCounters, get_counters, Never, Nothing,
+                "smt_getCounters", GetCounters, get_counters, Own, Never, Nothing,
                     schema::Empty => schema::Counters,
                     Read, Anyone, 1, None, &[ShardUnavailable],
                     "Totals and gauges of this node, for load tests and monitoring.";
-                "smt_getGenesis", GetGenesis, get_genesis, Never, Nothing,
+                "smt_getGenesis", GetGenesis, get_genesis, Own, Never, Nothing,
                     schema::GenesisQuery => schema::GenesisReply,
                     Read, Anyone, 5, None, &[],
                     "The network's initial state: committees with their keys, supply, and the genesis file.";
@@ -405,7 +414,7 @@ macro_rules! for_each_method {
 macro_rules! define {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
               $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server {
@@ -492,7 +501,7 @@ impl MethodRow {
     /// The cost of a call with these parameters (JSON text).
     #[must_use]
     pub fn cost_of(&self, params: &str) -> u32 {
-        let items = self.cost_per_item.map_or(1, |field| items(params, field));
+        let items = self.cost_per_item.filter(|_| check_shape(params).is_ok()).map_or(1, |field| items(params, field));
         self.cost.saturating_mul(items.max(1))
     }
 }

@@ -11,6 +11,8 @@ pub struct TrafficSample {
     pub connections: usize,
     /// Memory held for clients, bytes.
     pub held: usize,
+    /// CPU time that clients have been charged.
+    pub charged: std::time::Duration,
     /// Calls by method.
     pub calls: Vec<(&'static str, u64)>,
     /// Errors by kind.

@@ -43,6 +43,22 @@ pub fn network(text: &str) -> Option<IpNet> {
     text.parse::<IpNet>().ok().or_else(|| text.parse::<IpAddr>().ok().map(IpNet::from))
 }
 
+/// The networks that limits count a client in, from the narrowest to the widest, each with the multiple of a client's limit that it gets.
+///
+/// An IPv4 address is a client. With IPv6, a /64 is usually one machine, a /56 a household, and a /48 a site. Anybody can get a /48, so
+/// the wider networks are bounded too. Their limits are higher, so that one machine cannot lock out its neighbours.
+pub fn client_networks(ip: IpAddr) -> impl DoubleEndedIterator<Item = (IpNet, u32)> + Clone {
+    let ip = ip.to_canonical();
+    let levels: &[(u8, u32)] = if ip.is_ipv4() { &[(32, 1)] } else { &[(64, 1), (56, 2), (48, 4)] };
+    levels.iter().filter_map(move |&(bits, multiple)| Some((IpNet::new(ip, bits).ok()?.trunc(), multiple)))
+}
+
+/// A client's network as people write it: a single address has no prefix length.
+#[must_use]
+pub fn network_name(network: IpNet) -> String {
+    if network.prefix_len() == network.max_prefix_len() { network.addr().to_string() } else { network.to_string() }
+}
+
 /// `/ip4/…/tcp/…` of an address.
 #[must_use]
 pub fn multiaddr(addr: SocketAddr) -> Multiaddr {

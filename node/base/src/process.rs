@@ -28,6 +28,14 @@ pub fn lower_priority() {
     }
 }
 
+/// Runs `work`, and also returns the CPU time that it has taken on this thread. Time in which the thread had to wait does not count.
+pub fn cpu_timed<T>(work: impl FnOnce() -> T) -> (T, Duration) {
+    let now = || Duration::try_from(rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime));
+    let began = now().unwrap_or_default();
+    let result = work();
+    (result, now().unwrap_or_default().saturating_sub(began))
+}
+
 /// Runs `serve` on a new runtime and abandons tasks that are still running afterwards. `workers`: its threads; by default one for each core.
 ///
 /// # Errors

@@ -92,6 +92,7 @@ pub struct Events {
     given_up: Mutex<GivenUp>,
     headers: broadcast::Sender<Arc<CertifiedHeader>>,
     activity: watch::Sender<Activity>,
+    late_records: watch::Sender<()>,
     /// Whether payments have moved since the last flush.
     has_moved: AtomicBool,
     /// The root of the accounts at the newest cut.
@@ -109,6 +110,7 @@ impl Default for Events {
             given_up: Mutex::default(),
             headers: broadcast::channel(256).0,
             activity: watch::Sender::default(),
+            late_records: watch::Sender::default(),
             has_moved: AtomicBool::new(false),
             accounts: Mutex::default(),
         }
@@ -167,6 +169,7 @@ impl Events {
                     self.notify(stage, None, &[*id]);
                 }
             }
+            Event::LateRecord => self.late_records.send_replace(()),
             Event::Header(header) => {
                 // There may be no subscribers.
                 drop(self.headers.send(Arc::new(header.as_ref().clone())));
@@ -186,6 +189,11 @@ impl Events {
     /// Subscribes to the activity of the own shard.
     pub fn activity(&self) -> watch::Receiver<Activity> {
         self.activity.subscribe()
+    }
+
+    /// Subscribes to the arrival of applied records whose batches are in a cut already. Such a record may complete a receipt.
+    pub fn late_records(&self) -> watch::Receiver<()> {
+        self.late_records.subscribe()
     }
 
     /// Subscribes to certified headers of the own shard.

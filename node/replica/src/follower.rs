@@ -27,13 +27,13 @@ const WAITING_PATIENCE: Duration = Duration::from_secs(2);
 /// Maximum number of concurrent requests.
 const ASKED_MAX: usize = 8;
 
-/// The same for one replica, which accepts no more from a peer outside the committee.
-pub(crate) const ASKED_OF_EACH_MAX: usize = 2;
+/// The same for one replica. It accepts four requests of a follower at a time, and forwarded calls take the other two.
+const ASKED_OF_EACH_MAX: usize = 2;
 
 /// Time limit for an answer.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// How long a query tries again while clients' requests take the room at its replica.
+/// How long a query tries again while other requests take the room at its replica.
 const BUSY_PATIENCE: Duration = Duration::from_millis(50);
 
 /// Cuts that a replica may fall short of the shard's pace before the next one is asked for news.
@@ -108,7 +108,7 @@ impl Follower {
     }
 }
 
-/// Queries by their bytes, so that none is sent twice. The core makes many at once, but a replica takes only two at a time.
+/// Queries by their bytes, so that none is sent twice. The core makes many at once, but only two go to a replica at a time.
 #[derive(Default)]
 struct Queries {
     waiting: BTreeMap<Vec<u8>, (Instant, NodeId, Ask)>,

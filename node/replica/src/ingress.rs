@@ -29,8 +29,10 @@ pub(crate) const GROUP_MAX: usize = 32;
 /// Bytes of messages after which no more are taken into one group: some 1,500 payments.
 const GROUP_BYTES: usize = 256 << 10;
 
-/// A client's request that another replica has forwarded.
+/// A request of another node.
 pub struct Forwarded {
+    /// The sender.
+    pub from: PeerId,
     /// What is asked.
     pub body: Bytes,
     /// The slot for the answer.
@@ -87,13 +89,13 @@ pub(crate) async fn run(
             }
             // Only replicas may forward requests.
             Some(SwarmEvent::Request { from, body, reply }) if peer_book.speaker(&from).is_some() => {
-                answer(Forwarded { body, reply, is_guest: false })
+                answer(Forwarded { from, body, reply, is_guest: false })
             }
             // The handshake also lets in peers that are only to be asked for hand-overs.
             Some(SwarmEvent::OtherRequest { from, body, reply })
                 if guests.has(&from) || peer_book.node(&from).is_some() =>
             {
-                answer(Forwarded { body, reply, is_guest: true })
+                answer(Forwarded { from, body, reply, is_guest: true })
             }
             Some(SwarmEvent::Refused { peer, refusal }) => {
                 warn!(%peer, %refusal, "disconnected from a peer");

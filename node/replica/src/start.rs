@@ -110,18 +110,6 @@ pub enum StartError {
     },
 }
 
-/// Maximum number of concurrent forwarded requests to one replica; others wait.
-const FORWARDED_PER_PEER_MAX: usize = 64;
-
-/// Longest forwarded request: the longest time a client may wait, with a margin.
-const FORWARDED_PATIENCE: Duration = Duration::from_secs(70);
-
-/// Maximum number of open requests of one node to another.
-#[must_use]
-pub fn requests_per_peer_max(is_follower: bool) -> usize {
-    if is_follower { follower::ASKED_OF_EACH_MAX } else { FORWARDED_PER_PEER_MAX }
-}
-
 /// What a replica needs to start.
 pub struct StartReplica {
     /// The seat that its keys are meant for. It follows the shard while the committee has other keys there.
@@ -324,9 +312,9 @@ pub async fn start(
     config.listen = from.listen.clone();
     config.loopback = from.loopback;
     config.ask_only = is_follower;
-    // Forwarded submissions wait for a stage as long as a client may, so many are open at a time.
-    config.limits.requests_per_peer_max = requests_per_peer_max(is_follower);
-    config.limits.stream_timeout = FORWARDED_PATIENCE;
+    if is_follower {
+        config.limits.requests_per_peer_max = smt_gossip::OTHER_PEER_REQUESTS_MAX;
+    }
     let (swarm, swarm_events) =
         peers::spawn_swarm(config).await.map_err(|source| StartError::Swarm { node, source })?;
     let mut secret = [0; 32];

@@ -2,27 +2,32 @@
 //!
 //! | faucet | pays from | limits |
 //! | --- | --- | --- |
-//! | [`Faucet::Development`] | the replica's account, whose key anybody can derive | only the amount of one payment |
-//! | [`Faucet::Limited`] | an account with a secret key | for each client and day, and for each day; they survive a restart |
+//! | [`Purse::development`] | the replica's account, whose key anybody can derive | only the amount of one payment |
+//! | [`Purse::open`] | an account with a secret key | for each client and day, and for each day; they survive a restart |
+//!
+//! A faucet signs one payment for a request, and enters it in its [`book`] before it leaves the node. It submits that payment until its seq
+//! is used. After signing, it returns no error that invites the client to ask again.
 //!
 //! A limited faucet runs on a node of its account's shard, usually a follower. So its seq, its balance and the date come from cuts that the
-//! node has verified, and never from an answer of one replica. Each payment is counted and stored in the [`book`] before it leaves the node,
-//! and is submitted again until a cut has used its seq. So whatever crashes or lies, the faucet signs no seq twice and pays no more than its
-//! limits. It serves only the node's own clients, because a forwarded call would hide who is asking.
-
-pub(crate) mod service;
+//! node has verified, and never from an answer of one replica. Its book is durable, so whatever crashes or lies, it signs no seq twice and
+//! pays no more than its limits. It serves only the node's own clients, because a forwarded call would hide who is asking.
+//!
+//! A development faucet needs no file. Only its replica uses the account, and a batch is durable before it is sent.
 
 mod book;
+pub(crate) mod service;
 
+use crate::lock;
 use book::{Book, Funds, Wish};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_base::durable;
+use smt_genesis::shape::{FAUCET_MAX, faucet_default};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount, Genesis, Payment, Seq, SignedPayment};
 use std::io;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 
 /// Name of the book's file in the state directory.
 pub const FILE: &str = "faucet.json";
@@ -37,27 +42,8 @@ pub enum Faucet {
         /// The endpoint of the network's faucet, if the operator has named it.
         url: Option<String>,
     },
-    /// Each replica of a development network has one, which pays the accounts of its shard.
-    Development(Box<Unlimited>),
-    /// That of a test network.
-    Limited(Box<Limited>),
-}
-
-/// The faucet of a replica of a development network.
-pub struct Unlimited {
-    pub(crate) key: SecretKey,
-    pub(crate) amount_default: u64,
-    /// One payment at a time: the next seq is free only when the previous payment is certified. Holds that payment.
-    pub(crate) turn: tokio::sync::Mutex<Option<SignedPayment>>,
-}
-
-impl Faucet {
-    /// That of a replica of a development network, with the key of its account.
-    #[must_use]
-    pub fn development(key: SecretKey, genesis: &Genesis) -> Faucet {
-        let amount_default = smt_genesis::shape::faucet_default(&genesis.limits);
-        Faucet::Development(Box::new(Unlimited { key, amount_default, turn: tokio::sync::Mutex::default() }))
-    }
+    /// It pays from this purse.
+    Paying(Box<Purse>),
 }
 
 /// What a faucet pays, in base units. A day begins at midnight UTC.
@@ -80,15 +66,16 @@ pub struct OpenError {
     source: io::Error,
 }
 
-/// A faucet with a secret key and limits.
-pub struct Limited {
+/// A faucet's account, with its limits and its book.
+pub struct Purse {
     key: SecretKey,
     pub(crate) allowance: Allowance,
-    file: PathBuf,
+    /// The file of the book; `None` on a development network.
+    file: Option<PathBuf>,
     book: Mutex<Book>,
 }
 
-/// The faucet's account in the newest cut.
+/// The faucet's account in the newest cut, or on a development network as it is now.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Cut {
     pub(crate) balance: Amount,
@@ -97,12 +84,24 @@ pub(crate) struct Cut {
     pub(crate) time_us: u64,
 }
 
-impl Limited {
+impl Purse {
+    /// The faucet of a replica of a development network, with the key of its account.
+    #[must_use]
+    pub fn development(key: SecretKey, genesis: &Genesis) -> Purse {
+        let allowance =
+            Allowance { amount: faucet_default(&genesis.limits), client_daily: FAUCET_MAX, daily: u64::MAX };
+        Purse { key, allowance, file: None, book: Mutex::default() }
+    }
+
+    pub(crate) fn is_development(&self) -> bool {
+        self.file.is_none()
+    }
+
     /// Reads the book in the state directory `dir`, whose lock the caller holds.
     ///
     /// # Errors
     /// [`OpenError`] if there is a book that cannot be read.
-    pub fn open(key: SecretKey, allowance: Allowance, dir: &Path) -> Result<Limited, OpenError> {
+    pub fn open(key: SecretKey, allowance: Allowance, dir: &Path) -> Result<Purse, OpenError> {
         let file = dir.join(FILE);
         let read = match durable::read(&file, FILE_BYTES_MAX) {
             Ok(bytes) => match smt_base::version::check_json(&file, &bytes, book::VERSION) {
@@ -114,7 +113,7 @@ impl Limited {
         };
         let mut book: Book = read.map_err(|source| OpenError { file: file.clone(), source })?;
         book.use_account(key.public().address());
-        Ok(Limited { key, allowance, file, book: Mutex::new(book) })
+        Ok(Purse { key, allowance, file: Some(file), book: Mutex::new(book) })
     }
 
     pub(crate) fn address(&self) -> Address {
@@ -130,19 +129,23 @@ impl Limited {
         payee: Address,
         amount: Amount,
     ) -> Result<SignedPayment, RpcError> {
-        let mut book = self.book();
+        let mut book = lock(&self.book);
         book.settle(cut.next_seq);
         let payment = Payment::new(genesis.network, self.key.public(), book.next_seq(), payee, amount);
         payment.check_form(&self.address())?;
         let funds = Funds { balance: cut.balance, fee: genesis.limits.fee() };
         let wish = Wish { client, amount, time_us: cut.time_us };
+        let Some(file) = &self.file else {
+            book.check_without_limits(funds, amount)?;
+            return Ok(book.add_pending(payment.sign(&self.key)));
+        };
         book.check(&self.allowance, funds, wish)?;
-        let signed = payment.sign(&self.key);
         let mut next = book.clone();
-        next.enter(wish, &signed);
+        next.count(wish);
+        let signed = next.add_pending(payment.sign(&self.key));
         let bytes = serde_json::to_vec(&next).map_err(io::Error::other);
-        if let Err(error) = bytes.and_then(|bytes| durable::replace(&self.file, &bytes)) {
-            tracing::error!(%error, file = %self.file.display(), "cannot write the faucet's book");
+        if let Err(error) = bytes.and_then(|bytes| durable::replace(file, &bytes)) {
+            tracing::error!(%error, file = %file.display(), "cannot write the faucet's book");
             return Err(RpcError::new(ErrorKind::Internal, "the faucet cannot write its book, so it pays nothing"));
         }
         *book = next;
@@ -151,13 +154,9 @@ impl Limited {
 
     /// The signed payments whose seqs are still unused in a cut with this next seq. May block.
     pub(crate) fn pending(&self, next_seq: Seq) -> Vec<smt_api::wire::HexBytes> {
-        let mut book = self.book();
+        let mut book = lock(&self.book);
         book.settle(next_seq);
         book.pending()
-    }
-
-    fn book(&self) -> MutexGuard<'_, Book> {
-        self.book.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -12,8 +12,6 @@
 //! Only the stamp can make a cut look too old: if this clock is fast, until it has been compared with the peers'.
 //! After a start, a node also needs a cut that was made since, because its store may be of any age.
 
-pub(crate) mod guard;
-
 use smt_api::methods::{CUT_AGE_EPOCHS, CUT_AGE_SECONDS};
 use smt_replica::gauges::Pulse;
 

@@ -4,10 +4,10 @@
 //! share the threads by the time that their calls have taken (start-time fair queueing). So a cheap getter does not wait for the queue of an
 //! expensive one.
 
+use crate::context;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_base::process::{half_of_cores, lower_priority};
 use smt_types::Address;
-use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Condvar, LazyLock, Mutex, MutexGuard, PoisonError};
@@ -130,49 +130,31 @@ impl Pool {
     }
 }
 
-tokio::task_local! {
-    /// The time that the pool has spent for the request that is being processed.
-    static SPENT: Cell<Duration>;
-}
-
-/// Runs `work` in the pool, in its turn. It does not run if the future is dropped before.
+/// Runs `work` in the pool, in its turn, and charges its time. It does not run if the future is dropped before.
 ///
 /// # Errors
-/// `overloaded` if too many calls wait.
+/// `overloaded` if too many calls wait; `rate_limited` if the payer's earlier calls have taken too long.
 pub(crate) async fn run<T: Send + 'static>(
     turn: Turn,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, RpcError> {
-    let (reply, answer) = oneshot::channel();
+    let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
     let job = move || {
         if reply.is_closed() {
             return Duration::ZERO;
         }
         let began = Instant::now();
-        let result = catch_unwind(AssertUnwindSafe(work));
-        let took = began.elapsed();
-        drop(reply.send((result, took)));
-        took
+        drop(reply.send(payer.check().map(|()| payer.run(|| catch_unwind(AssertUnwindSafe(work))))));
+        began.elapsed()
     };
     POOL.lock().push(turn, Box::new(job));
     POOL.has_work.notify_one();
-    let Ok((result, took)) = answer.await else {
+    let Ok(result) = answer.await else {
         let text =
             format!("{WAITING_MAX} reads wait at this node, most of them for this object: try again in a moment");
         return Err(RpcError::new(ErrorKind::Overloaded, text).with("max", WAITING_MAX));
     };
-    spend(took);
-    Ok(result.unwrap_or_else(|panic| resume_unwind(panic)))
-}
-
-/// Charges time to the client of the request that is being processed. Subscriptions and other nodes' requests have none.
-pub(crate) fn spend(time: Duration) {
-    SPENT.try_with(|spent| spent.set(spent.get().saturating_add(time))).unwrap_or_default();
-}
-
-/// Runs a request. Also returns how long the pool has worked for it.
-pub(crate) async fn timed<T>(request: impl Future<Output = T>) -> (T, Duration) {
-    SPENT.scope(Cell::default(), async { (request.await, SPENT.with(Cell::get)) }).await
+    Ok(result?.unwrap_or_else(|panic| resume_unwind(panic)))
 }
 
 /// The number of calls that wait.
@@ -183,6 +165,7 @@ pub(crate) fn waiting() -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::clients::{Payer, Stopwatch};
     use std::collections::BTreeSet;
 
     const HONEST: Turn = Turn::Getters(Address([255; 32]));
@@ -234,12 +217,14 @@ mod tests {
     async fn many_calls_run_on_few_threads_and_their_time_is_counted() {
         let call = |number: u8| {
             run(Turn::Getters(Address([number; 32])), || {
-                std::thread::sleep(Duration::from_millis(1));
+                std::hint::black_box(blake3::hash(&[0; 1 << 16]));
                 std::thread::current().id()
             })
         };
-        let (threads, spent) = timed(futures::future::join_all((0..100).map(call))).await;
+        let spent = std::sync::Arc::<Stopwatch>::default();
+        let context = context::Context { payer: Payer::Peer(spent.clone()), ..Default::default() };
+        let threads = context.scope(futures::future::join_all((0..100).map(call))).await;
         let threads: BTreeSet<String> = threads.into_iter().map(|thread| format!("{:?}", thread.unwrap())).collect();
-        assert!(threads.len() <= 4 && spent >= Duration::from_millis(100), "{threads:?} {spent:?}");
+        assert!(threads.len() <= 4 && spent.read() >= Duration::from_micros(100), "{threads:?} {spent:?}");
     }
 }

@@ -7,24 +7,23 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`server`], [`socket`], `frames` | HTTP and WebSocket |
-//! | `caller`, [`rate`], [`origin`], `stall` | identify callers and enforce their limits |
+//! | `proxies`, [`origin`], `stall` | identify clients and their web pages; disconnect those that do not read |
 //! | `request`, [`dispatch`], `subscriptions` | parse a request and pass its calls to the back end |
 //! | `login`, `wills` | verify a call's login; keep the operations to submit when a WebSocket ends |
 //! | `pages` | serves the explorer |
 //! | `threads` | the runtime that serves clients |
 //! | `untrusted` | the entry for fuzzing |
 //!
-//! The checks of a request, in this order: connection limit, `Host`, `Origin`, length, JSON, batch length; then for
+//! The checks of a request, in this order: connection limit, `Host`, `Origin`, length, JSON, batch length, memory; then for
 //! each call: envelope, method, rate (each call costs, so that a batch does not bypass the limit), login, parameters, back
 //! end, length of the reply.
 
-pub(crate) mod caller;
 pub mod dispatch;
 mod frames;
 mod login;
 pub mod origin;
 pub mod pages;
-pub mod rate;
+mod proxies;
 mod request;
 pub mod server;
 pub mod socket;

@@ -1,19 +1,30 @@
-//! A node as its clients see it: the JSON-RPC endpoint, and the replica behind it.
+//! A node as its clients see it: the JSON-RPC endpoint, and the services behind it.
+//!
+//! Each module uses only those above it in this table.
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`faucet`] | the kinds of faucet, their limits, and the book that keeps them across restarts |
-//! | `getters` | the threads that run getters and replays |
-//! | [`http`] | accepts connections, enforces limits and dispatches calls; it does not know the node behind it |
-//! | `live` | the tables of live queries: cached answers, watchers, and who waits for which keys |
-//! | [`metrics`] | the table of metrics, and their text |
-//! | `router` | what each method does: answers it from the local replica or forwards it to another shard |
-//! | `viewer` | the key that the running call has logged in with |
-//! | [`member`] | starts and stops store, replica, swarm and endpoint together |
+//! | `clients`, `context` | charge clients for memory and time; carry a request's viewer, payer and deadline |
+//! | [`http`] | accepts connections and dispatches calls; it does not know the node behind it |
+//! | `freshness`, `node`, `convert` | the local replica, whether it is too far behind to answer, and its types in the API |
+//! | `queue`, `forwarder` | forward calls to other replicas |
+//! | `proofs` | headers, cuts and proofs |
+//! | `payments` | accounts, payments and receipts |
+//! | [`faucet`] | pays from the node's faucet, within its limits |
+//! | `getters`, `live`, `objects` | shared objects, the threads that run their getters, and the tables of live queries |
+//! | `feeds` | tells subscriptions when a shard has news |
+//! | [`tasks`], [`metrics`], `status` | prune the store, watch the disk, and report on the node |
+//! | `router` | decides which node and which service answers a request |
+//! | `subscriptions`, `peers` | serve subscriptions, and the requests of other nodes |
+//! | `backend`, [`member`] | put it all together; start and stop store, replica, swarm and endpoint |
 #![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
+mod backend;
+mod clients;
+mod context;
 mod convert;
 pub mod faucet;
+mod feeds;
 mod forwarder;
 mod freshness;
 mod getters;
@@ -26,8 +37,13 @@ mod objects;
 mod payments;
 mod peers;
 mod proofs;
+mod queue;
 mod router;
 mod status;
 mod subscriptions;
 pub mod tasks;
-mod viewer;
+
+/// What the locks of this crate guard is valid at every step, so a panic of another thread does not matter.
+fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+}

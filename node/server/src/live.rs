@@ -1,4 +1,5 @@
-//! The tables behind live queries. They know neither the replica nor the network; `subscriptions` feeds them.
+//! The tables behind live queries. They know neither the replica nor the network; [`objects`](crate::objects) and
+//! [`subscriptions`](crate::subscriptions) feed them.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -11,7 +12,6 @@ pub(crate) mod wakeups;
 pub(crate) mod watches;
 
 use smt_types::Address;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// A call of a getter.
 #[derive(Debug, PartialEq, Eq, Hash)]
@@ -28,8 +28,4 @@ impl Query {
     pub(crate) fn anonymous(&self) -> Query {
         Query { arguments: self.arguments.clone(), caller: None, ..*self }
     }
-}
-
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

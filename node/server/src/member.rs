@@ -6,14 +6,14 @@
 //! Both return boxed futures. An `async fn` or a generic function is compiled in the crate that calls it, together with the tasks that it
 //! spawns, and the commands are compiled without optimisation.
 
+use crate::backend::Services;
 use crate::faucet::Faucet;
-use crate::forwarder as forward;
 use crate::http::server::{Listener, Server};
-use crate::payments::accounts::Local;
-use crate::proofs::exchange::keep_up;
-use crate::router::NodeBackend;
-use crate::tasks::disk as watch;
-use crate::tasks::prune;
+use crate::node::Node;
+use crate::peers::Peers;
+use crate::router::Router;
+use crate::subscriptions::Subscriptions;
+use crate::tasks::{disk, prune};
 use futures::future::BoxFuture;
 use smt_api::backend::Health;
 use smt_api::config::RpcConfig;
@@ -73,7 +73,7 @@ pub struct Member {
     /// Background tasks that use the store: they fold cuts, fetch states, watch disk and clock, and delete old epochs.
     tasks: Vec<tokio::task::JoinHandle<()>>,
     server: Server,
-    local: Arc<Local>,
+    router: Arc<Router>,
 }
 
 impl Member {
@@ -99,28 +99,34 @@ impl Member {
         let Front { listener, config, faucet } = front;
         let rpc = listener.local_addr();
         let clients = crate::http::threads::handle().map_err(|error| MemberError::Serve(rpc, error))?;
-        let mut local: Option<Arc<Local>> = None;
+        let mut answering = None;
         let Started { handle, thread, mut tasks } = start::start(opened, view.clone(), |handle| -> Answerer {
-            let made = Arc::new(Local::new(handle.clone(), view, faucet));
-            local = Some(made.clone());
-            Arc::new(forward::answerer(made, clients))
+            let router = Arc::new(Router::new(&Node::new(handle.clone(), view), faucet));
+            let peers = Arc::new(Peers::new(router.clone(), clients));
+            answering = Some((router, peers.clone()));
+            Arc::new(move |request| peers.answer(request))
         })
         .await?;
-        let Some(local) = local else { unreachable!("a replica that has started has been given its answerer") };
-        tokio::task::block_in_place(|| local.restore_proof());
-        tasks.push(tokio::spawn(keep_up(local.clone())));
-        tasks.push(tokio::spawn(watch::run(local.clone())));
-        tasks.push(tokio::spawn(local.clone().announce_behind()));
-        tasks.push(tokio::spawn(prune::run(local.clone(), retention)));
-        let backend = Arc::new(NodeBackend::new(local.clone()));
-        tasks.push(tokio::spawn(backend.clone().resubmit_faucet_payments()));
-        let server = listener.serve(backend, config).map_err(|error| MemberError::Serve(rpc, error))?;
-        Ok(Member { handle, thread, tasks, server, local })
+        let Some((router, peers)) = answering else {
+            unreachable!("a replica that has started has been given its answerer")
+        };
+        let subscriptions = Arc::new(Subscriptions::new(router.clone()));
+        tokio::task::block_in_place(|| router.proofs.restore_proof());
+        tasks.extend([
+            tokio::spawn(router.proof_exchange.clone().keep_up()),
+            tokio::spawn(router.faucet.clone().resubmit()),
+            tokio::spawn(subscriptions.clone().announce_behind()),
+            tokio::spawn(disk::run(router.status.disk.clone(), handle.store().dir().to_owned())),
+            tokio::spawn(prune::run(handle.clone(), retention)),
+        ]);
+        let services = Arc::new(Services { router: router.clone(), subscriptions, peers });
+        let server = listener.serve(services, config).map_err(|error| MemberError::Serve(rpc, error))?;
+        Ok(Member { handle, thread, tasks, server, router })
     }
 
     /// Lets it act on its operator's approvals until it stops. `candidate`: keys of this node that do not have their seat.
     pub fn attend(&mut self, approvals: Approvals, candidate: Option<(NodeId, ReplicaSecrets)>) {
-        self.tasks.push(tokio::spawn(self.local.seat_service.clone().run(approvals, candidate)));
+        self.tasks.push(tokio::spawn(self.router.committee.service.clone().run(approvals, candidate)));
     }
 
     /// Its replica.
@@ -132,13 +138,13 @@ impl Member {
     /// Whether it refuses reads because its state may be old.
     #[must_use]
     pub fn is_behind(&self) -> bool {
-        self.local.behind().is_some()
+        self.router.node.behind().is_some()
     }
 
     /// Whether it is ready, and why not.
     #[must_use]
     pub fn health(&self) -> Health {
-        self.local.signs().health()
+        self.router.status.signs().health()
     }
 
     /// The endpoint's address.
@@ -153,7 +159,7 @@ impl Member {
     }
 
     async fn shut_down(self) {
-        let Member { handle, thread, tasks, server, local } = self;
+        let Member { handle, thread, tasks, server, router } = self;
         for task in tasks {
             task.abort();
             drop(task.await);
@@ -170,7 +176,7 @@ impl Member {
         }
         handle.swarm().shutdown().await;
         let (node, store) = (handle.node(), handle.store().clone());
-        drop((handle, local));
+        drop((handle, router));
         close(node, store).await;
     }
 }

@@ -98,6 +98,8 @@ pub struct Sample {
     pub getter_runs: usize,
     /// Look-ups of subscriptions.
     pub subscription_lookups: usize,
+    /// Memory held for the calls that other nodes have forwarded.
+    pub forwarded_bytes: usize,
     /// Counters of commits.
     pub store: StoreCounters,
     /// Size of the store's tables.
@@ -314,6 +316,9 @@ metrics! {
         |s| one(s.time_ahead_s);
     Gauge "smt_rpc_connections": "Open connections of clients", |s| count(s.traffic.connections);
     Gauge "smt_rpc_held_bytes": "Memory held for running requests and unsent replies and events; at most `memory_bytes_max`", |s| count(s.traffic.held);
+    Counter "smt_rpc_charged_seconds_total": "CPU time that the rate limit has charged to clients; those on this machine are free", |s| one(s.traffic.charged.as_secs_f64());
+    Gauge "smt_forwarded_held_bytes": "Memory held for calls that other nodes have forwarded, and for their answers; at most 192 MiB for replicas and as much for followers",
+        |s| count(s.forwarded_bytes);
     Gauge "smt_getters_waiting": "Getters and replays that wait for a thread; at most 8,192", |s| count(s.getters_waiting);
     Counter "smt_getter_runs_total": "Getters that have run because the cache lacked their answer", |s| count(s.getter_runs);
     Counter "smt_subscription_lookups_total": "Times that a subscription has looked for a new answer, operation, balance or stage", |s| count(s.subscription_lookups);

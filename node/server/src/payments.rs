@@ -1,9 +1,165 @@
-//! Accounts and payments.
+//! Submits payments of any shards: sorts them by home shard, submits or forwards them, and returns the results in order.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | [`accounts`] | balances, histories and credits of this shard |
+//! | [`receipts`], `batches` | build receipts from stored batches |
+//! | [`lookup`] | finds payments by id |
+//! | [`submit`], `counters` | submit the payments of this shard to the core, and count them |
 
 pub(crate) mod accounts;
 pub(crate) mod batches;
-pub(crate) mod bulk;
-pub(crate) mod counters;
+mod counters;
 pub(crate) mod lookup;
 pub(crate) mod receipts;
 pub(crate) mod submit;
+
+use crate::context;
+use crate::forwarder::{Forwarder, Request};
+use crate::node::Node;
+use accounts::Accounts;
+use counters::Outcome;
+use futures::future::join_all;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema::{ByIds, SubmitOutcome, SubmittedAll, WaitFor};
+use smt_api::stage::Stage;
+use smt_api::wire::{Decimal, HexBytes};
+use smt_consensus::verify::Submission;
+use smt_replica::peers::forwarded::{PAYMENTS_MAX, SUBMIT, Submit, WAIT_CREDITED};
+use smt_types::{Bounded, Canonical as _, PaymentId, ShardAddress};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use submit::Gateway;
+
+/// Items of a request by their shards, each with its index in the request.
+type ByShard<T> = BTreeMap<ShardAddress, Vec<(usize, T)>>;
+
+/// Takes the payments of all shards.
+pub(crate) struct Payments {
+    pub(crate) node: Node,
+    pub(crate) forwarder: Arc<Forwarder>,
+    pub(crate) accounts: Arc<Accounts>,
+    pub(crate) gateway: Arc<Gateway>,
+}
+
+impl Payments {
+    /// Submits one payment, and waits for a stage until the deadline.
+    pub(crate) async fn submit(&self, payment: HexBytes, wait: WaitFor) -> Outcome {
+        self.submit_all(vec![payment], wait).await.pop().unwrap_or_else(|| Err(no_result()))
+    }
+
+    /// Submits payments, and waits for a stage until the deadline. Returns the results in the order of the request.
+    pub(crate) async fn submit_all(&self, payments: Vec<HexBytes>, wait: WaitFor) -> Vec<Outcome> {
+        let (mut outcomes, mut homes, mut payees) = (BTreeMap::new(), ByShard::new(), BTreeMap::new());
+        for (index, bytes) in payments.into_iter().enumerate() {
+            let payment = match self.decode(&bytes) {
+                Ok(payment) => payment,
+                Err(error) => {
+                    outcomes.insert(index, Err(error));
+                    continue;
+                }
+            };
+            let home = payment.slot().payer.shard(self.node.level());
+            self.forwarder.homes.note(&payment.id().0.0, home);
+            if wait == WaitFor::Credited {
+                // Within one shard, a payment can be spent as soon as it is applied.
+                let payee =
+                    Some(payment.payment().payment.payee.shard(self.node.level())).filter(|payee| *payee != home);
+                payees.extend(payee.map(|payee| (index, (payee, payment.id()))));
+            }
+            homes.entry(home).or_default().push((index, payment));
+        }
+        let first = if wait == WaitFor::Credited { WaitFor::Final } else { wait };
+        let submitted = homes.into_iter().map(|(home, payments)| async move {
+            let (indices, payments): (Vec<_>, _) = payments.into_iter().unzip();
+            indices.into_iter().zip(self.submit_to(home, payments, first).await)
+        });
+        outcomes.extend(join_all(submitted).await.into_iter().flatten());
+        let mut outcomes: Vec<Outcome> = outcomes.into_values().collect();
+        if wait == WaitFor::Credited {
+            self.wait_credited(&mut outcomes, &payees).await;
+        }
+        outcomes
+    }
+
+    fn decode(&self, bytes: &HexBytes) -> Result<Submission, RpcError> {
+        let payment = Submission::from(smt_api::convert::signed_payment(bytes)?);
+        smt_api::convert::check_payment(payment.payment(), &payment.slot().payer, self.node.view.genesis.network)?;
+        Ok(payment)
+    }
+
+    /// Submits the payments of one shard.
+    async fn submit_to(&self, home: ShardAddress, payments: Vec<Submission>, wait: WaitFor) -> Vec<Outcome> {
+        if self.node.is_replica_of(home) {
+            return self.gateway.submit(payments, wait).await;
+        }
+        let parts = payments.chunks(PAYMENTS_MAX).map(|part| self.forward(home, part, wait));
+        join_all(parts).await.into_iter().flatten().collect()
+    }
+
+    async fn forward(&self, home: ShardAddress, part: &[Submission], wait: WaitFor) -> Vec<Outcome> {
+        let payments = Bounded::truncated(part.iter().map(|payment| payment.payment().clone()).collect());
+        let request = Request::new(SUBMIT, Submit { wait, payments }.to_bytes());
+        let outcomes = match self.forwarder.ask_shard::<SubmittedAll>(home, &request).await {
+            Ok(reply) if reply.outcomes.len() == part.len() => reply.outcomes,
+            reply => return vec![Err(reply.err().unwrap_or_else(no_result)); part.len()],
+        };
+        let outcome = |outcome: SubmitOutcome| match outcome.into_result() {
+            // `overloaded` promises that nothing was kept, but another replica may have taken the payment.
+            Err(error) if error.kind == ErrorKind::Overloaded && request.holders() > 1 => {
+                let text = "one replica is full and another has not answered, so the outcome is unknown";
+                Err(RpcError::new(ErrorKind::ShardUnavailable, text))
+            }
+            outcome => outcome,
+        };
+        outcomes.into_iter().map(outcome).collect()
+    }
+
+    /// Waits until the final payments are credited. `payees` has the payee's shard and the id of those that leave their shard.
+    async fn wait_credited(&self, outcomes: &mut [Outcome], payees: &BTreeMap<usize, (ShardAddress, PaymentId)>) {
+        let mut waits = ByShard::new();
+        for (index, outcome) in outcomes.iter_mut().enumerate() {
+            let Ok(submitted) = outcome else { continue };
+            match payees.get(&index) {
+                Some((payee, id)) => waits.entry(*payee).or_default().push((index, *id)),
+                None => submitted.stage = Stage::Credited,
+            }
+        }
+        let asked = waits.into_iter().map(|(shard, payments)| async move {
+            let (indices, ids): (Vec<_>, Vec<_>) = payments.into_iter().unzip();
+            (indices, self.credited_in(shard, ids).await)
+        });
+        for (indices, credited) in join_all(asked).await {
+            for (position, index) in indices.into_iter().enumerate() {
+                let Some(outcome) = outcomes.get_mut(index) else { continue };
+                let Ok(submitted) = outcome else { continue };
+                match credited.as_ref().map(|epochs| epochs.get(position).copied().flatten()) {
+                    Ok(Some(_)) => submitted.stage = Stage::Credited,
+                    Ok(None) => *outcome = Err(submit::too_late().at_stage(submitted.stage)),
+                    // The payment is final, so its client must not be told that nothing was kept.
+                    Err(error) => {
+                        let text = format!("the payment is final, but its credit is unknown: {}", error.message);
+                        *outcome = Err(RpcError::new(ErrorKind::ShardUnavailable, text).at_stage(submitted.stage));
+                    }
+                }
+            }
+        }
+    }
+
+    /// The epochs in which a shard has credited payments, with `None` for those that are not credited by the deadline.
+    async fn credited_in(
+        &self,
+        shard: ShardAddress,
+        ids: Vec<PaymentId>,
+    ) -> Result<Vec<Option<Decimal<u64>>>, RpcError> {
+        if self.node.is_replica_of(shard) {
+            return Ok(self.accounts.wait_credited(&ids).await);
+        }
+        let params = ByIds { ids: ids.into_iter().map(Into::into).collect() };
+        self.forwarder.ask_shard(shard, &Request::query(WAIT_CREDITED, &params).until(context::deadline())).await
+    }
+}
+
+fn no_result() -> RpcError {
+    RpcError::new(ErrorKind::Internal, "the payment has no result")
+}

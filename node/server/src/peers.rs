@@ -1,3 +1,61 @@
 //! Serves the requests of other nodes.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | [`mailbox`] | runs the calls that one node has forwarded, and keeps their answers until it collects them |
+//! | [`state`] | serves the shard's state |
 
-pub(crate) mod state;
+mod mailbox;
+mod state;
+
+use crate::router::Router;
+use mailbox::Mailboxes;
+use smt_gossip::Bytes;
+use smt_replica::ingress::Forwarded;
+use smt_replica::peers::{discovery, forwarded};
+use smt_replica::seat::candidates::Progress;
+use smt_replica::sync;
+use state::Turns;
+use std::sync::Arc;
+use tokio::runtime::Handle;
+
+/// Answers other nodes from the local replica alone.
+pub(crate) struct Peers {
+    router: Arc<Router>,
+    turns: Turns,
+    mailboxes: Arc<Mailboxes>,
+    /// Forwarded calls are work for clients, so they run on the threads for clients.
+    clients: Handle,
+}
+
+impl Peers {
+    pub(crate) fn new(router: Arc<Router>, clients: Handle) -> Peers {
+        Peers { mailboxes: Arc::new(Mailboxes::new(router.clone())), router, turns: Turns::default(), clients }
+    }
+
+    /// The memory that is held for forwarded calls and their answers.
+    pub(crate) fn held_bytes(&self) -> usize {
+        self.mailboxes.held_bytes()
+    }
+
+    /// Takes a request of any kind. Never waits. Dropping a request tells its sender that there is no answer.
+    pub(crate) fn answer(&self, request: Forwarded) {
+        let node = &self.router.node;
+        if let Some(ask) = sync::Ask::decode(&request.body) {
+            self.turns.answer(node.handle.clone(), node.view.clock, ask, request);
+        } else if let Some(calls) = forwarded::decode_request(&request.body) {
+            let _runtime = self.clients.enter();
+            self.mailboxes.deliver(request, calls.into_inner());
+        } else if let Some(progress) = Progress::decode(&request.body) {
+            self.router.committee.service.note_progress(progress);
+            // The candidate may be gone.
+            request.reply.send(Bytes::new()).ok();
+        } else {
+            let (view, Forwarded { body, reply, .. }) = (node.view.clone(), request);
+            self.clients.spawn(async move {
+                let records = serde_json::from_slice::<discovery::Ask>(&body).ok()?.answer(&view.records).ok()?;
+                reply.send(serde_json::to_vec(&records).ok()?.into()).ok()
+            });
+        }
+    }
+}

@@ -1,489 +1,488 @@
-//! The back end of the JSON-RPC interface: decides which shard a request belongs to, and answers or forwards it.
+//! Decides which node answers a request, and calls the service that has the answer.
+//!
+//! Every endpoint serves all shards. It answers a request from the local replica, or forwards it to a replica of the right shard, which
+//! answers from its own data and never forwards it again. The method table says how a request names its shard. Only the methods that it
+//! marks as `Custom` have a function of their own here.
 
 pub(crate) mod access;
 
-use crate::convert;
-use crate::forwarder::homes;
-use crate::metrics::{self, Sample};
-use crate::node::is_missing;
-use crate::payments::accounts::Local;
-use crate::router::access::OfShard;
-use futures::stream::{self, StreamExt as _};
-use smt_api::EventSink;
-use smt_api::backend::{Backend, Health, Realm};
+use crate::context;
+use crate::faucet::Faucet;
+use crate::faucet::service::FaucetService;
+use crate::feeds::Feeds;
+use crate::forwarder::{Forwarder, Request};
+use crate::node::Node;
+use crate::objects::Objects;
+use crate::payments::Payments;
+use crate::payments::accounts::Accounts;
+use crate::payments::lookup::{Lookup, Search};
+use crate::payments::receipts::Receipts;
+use crate::payments::submit::Gateway;
+use crate::proofs::exchange::ProofExchange;
+use crate::proofs::paths::Paths;
+use crate::proofs::snapshots::Snapshots;
+use crate::proofs::store::ProofStore;
+use crate::status::Status;
+use crate::status::activity::{GATEWAY, Monitor};
+use crate::status::genesis::GenesisFile;
+use crate::status::seats::Committee;
+use access::Access;
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use smt_api::check::decode;
 use smt_api::convert::signed_operation;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::methods::{
-    GetAccount, GetAccountHistory, GetActivity, GetEvidence, GetNodeInfo, GetObject, GetObjectProof, GetObjectState,
-    GetOperation, GetOperationAt, GetOperations, GetPaymentProof, GetProgram, GetProof, GetQuota, GetReceipt,
-    GetScheduledCalls, GetSeqProof, GetStateParts, GetTime, GetTiming, GetTransaction, GetTransactions, MethodDef as _,
-    ReadObject, ReplayOperation, SubmitOperation,
-};
-use smt_api::schema;
-use smt_api::stage::{Stage, rank};
-use smt_api::traffic::TrafficSample;
-use smt_api::wire::{AddressText, Decimal, Hex32, HexBytes};
-use smt_consensus::topology::district;
-use smt_replica::peers::forwarded::CREDITED;
-use smt_types::message::NodeId;
+use smt_api::methods::{self, Forwarding, MethodDef};
+use smt_api::wire::{AddressText, Hex32, HexBytes, ShardWord};
+use smt_api::{for_each_method, schema};
+use smt_gossip::REQUEST_BYTES_MAX;
+use smt_replica::peers::forwarded::{self, Call, Submit};
+use smt_replica::seat::SeatService;
 use smt_types::operation::MAX_OPERATION_BYTES;
-use smt_types::{Address, Canonical, PaymentId, ReplicaIndex, ShardAddress};
+use smt_types::{Canonical as _, PaymentId, ShardAddress};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
-/// Time limit for another replica's answer to a query that need not wait for anything.
-pub(crate) const QUESTION: Duration = Duration::from_secs(3);
-
-/// The node behind an endpoint.
-pub(crate) struct NodeBackend {
-    pub(crate) local: Arc<Local>,
+/// The services of a node. Each uses only those before it.
+pub(crate) struct Router {
+    pub(crate) node: Node,
+    pub(crate) forwarder: Arc<Forwarder>,
+    pub(crate) proofs: Arc<ProofStore>,
+    pub(crate) proof_exchange: Arc<ProofExchange>,
+    paths: Arc<Paths>,
+    snapshots: Snapshots,
+    accounts: Arc<Accounts>,
+    receipts: Arc<Receipts>,
+    pub(crate) lookup: Arc<Lookup>,
+    pub(crate) gateway: Arc<Gateway>,
+    payments: Arc<Payments>,
+    pub(crate) faucet: Arc<FaucetService>,
+    pub(crate) objects: Arc<Objects>,
+    pub(crate) feeds: Arc<Feeds>,
+    pub(crate) status: Arc<Status>,
+    pub(crate) committee: Committee,
+    genesis: GenesisFile,
+    monitor: Monitor,
 }
 
-/// Which other nodes are asked for a payment.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Search {
-    /// One replica of each shard. That finds all recent payments, and is cheap enough to repeat.
-    EachShard,
-    /// Also every connected replica, if the first ones have deleted old payments or never had them.
-    EveryReplica,
-}
-
-impl NodeBackend {
-    /// Answers from `local`, and forwards requests for other shards through it.
-    #[must_use]
-    pub(crate) fn new(local: Arc<Local>) -> NodeBackend {
-        NodeBackend { local }
+impl Router {
+    pub(crate) fn new(local: &Node, faucet: Faucet) -> Router {
+        let (node, forwarder) = (|| local.clone(), Arc::new(Forwarder::new(local.clone())));
+        let forward = || forwarder.clone();
+        let proofs = Arc::new(ProofStore::new(node()));
+        let paths = Arc::new(Paths::new(node(), proofs.clone()));
+        let accounts = Arc::new(Accounts { node: node(), proofs: proofs.clone() });
+        let receipts = Arc::new(Receipts::new(node(), forward()));
+        let lookup = Arc::new(Lookup {
+            node: node(),
+            forwarder: forward(),
+            proofs: proofs.clone(),
+            paths: paths.clone(),
+            accounts: accounts.clone(),
+        });
+        let gateway = Arc::new(Gateway::new(node(), accounts.clone(), receipts.clone()));
+        let payments = Arc::new(Payments {
+            node: node(),
+            forwarder: forward(),
+            accounts: accounts.clone(),
+            gateway: gateway.clone(),
+        });
+        let faucet = Arc::new(FaucetService { node: node(), forwarder: forward(), payments: payments.clone(), faucet });
+        let objects = Arc::new(Objects::new(node(), paths.clone()));
+        let (faucet_info, faucet_url) = faucet.info();
+        let status = Arc::new(Status {
+            node: node(),
+            forwarder: forward(),
+            disk: Arc::default(),
+            faucet: faucet_info,
+            faucet_url,
+        });
+        let seats = Arc::new(SeatService::new(local.handle.clone(), local.view.clone()));
+        Router {
+            proof_exchange: Arc::new(ProofExchange::new(node(), forward(), proofs.clone())),
+            snapshots: Snapshots { node: node(), forwarder: forward() },
+            feeds: Arc::new(Feeds::new(node(), forward(), objects.clone())),
+            committee: Committee { node: node(), service: seats },
+            genesis: GenesisFile::new(node(), proofs.clone()),
+            monitor: Monitor::new(node(), forward(), lookup.clone(), status.clone()),
+            node: node(),
+            forwarder,
+            proofs,
+            paths,
+            accounts,
+            receipts,
+            lookup,
+            gateway,
+            payments,
+            faucet,
+            objects,
+            status,
+        }
     }
 
-    pub(crate) fn level(&self) -> u8 {
-        self.local.view.genesis.level
+    /// Answers a method from the local replica, unless that is too far behind for it, and as far as the viewer may see the answer.
+    async fn answer_here<M: Local>(&self, params: M::Params) -> Result<M::Reply, RpcError> {
+        let is_closed = self.node.view.genesis.is_closed();
+        let answer = async {
+            if let Some(object) = M::owned(&params).filter(|_| is_closed).map(|object| self.node.address(object)) {
+                access::admit_owner(&self.objects, &object?).await?;
+            }
+            let mut reply = M::answer(self, params).await?;
+            if is_closed {
+                M::screen(&self.node, &mut reply)?;
+            }
+            Ok(reply)
+        };
+        self.node.guard::<M>(answer).await
     }
 
-    /// Whether this node has the shard's cuts.
-    pub(crate) fn here(&self, shard: ShardAddress) -> bool {
-        shard == self.local.handle.node().shard
-    }
-
-    /// Whether this node is a replica of the shard. Only replicas know payments that are not in a cut yet; a follower
-    /// asks them.
-    pub(crate) fn takes_part(&self, shard: ShardAddress) -> bool {
-        self.local.takes_part(shard)
-    }
-
-    pub(crate) fn address(&self, text: &AddressText) -> Result<Address, RpcError> {
-        smt_api::convert::address(text, self.local.view.hrp())
-    }
-
-    /// The shard of an object, if only others know its live state.
-    pub(crate) fn elsewhere(&self, object: &AddressText) -> Result<Option<ShardAddress>, RpcError> {
-        let shard = self.address(object)?.shard(self.level());
-        Ok(Some(shard).filter(|shard| !self.takes_part(*shard)))
-    }
-
-    /// Answers a method here, or has a replica of the shard `elsewhere` answer it.
-    async fn answer<M: OfShard>(
+    /// Answers a method here if this node `knows` enough of the shard, and forwards it otherwise.
+    async fn answer_in<M: Local>(
         &self,
-        elsewhere: Option<ShardAddress>,
+        shard: ShardAddress,
+        knows: Knows,
         params: M::Params,
     ) -> Result<M::Reply, RpcError> {
-        match elsewhere {
-            None => self.local.answer_here::<M>(params).await,
-            Some(shard) => self.local.forward::<M>(shard, &params, QUESTION).await,
+        match knows(&self.node, shard) {
+            true => self.answer_here::<M>(params).await,
+            false => self.forwarder.forward::<M>(shard, &params).await,
         }
-    }
-
-    /// A payment's record, from whichever node has it: this one, or those that `search` names.
-    pub(crate) async fn find(&self, id: &PaymentId, search: Search) -> Result<schema::Transaction, RpcError> {
-        let params = schema::ById { id: (*id).into() };
-        let mut failure = match self.local.answer_here::<GetTransaction>(params.clone()).await {
-            Err(error) if error.kind == ErrorKind::Pruned => error,
-            Err(error) if is_missing(&error) || error.kind == ErrorKind::Behind => {
-                RpcError::new(ErrorKind::UnknownTransaction, format!("no shard knows payment {id}{}", self.caveat()))
-            }
-            answer => return answer,
-        };
-        // A node that does not answer may have the payment, and one that has deleted payments may have had it.
-        let worse = |failure: RpcError, error: RpcError| match error.kind {
-            ErrorKind::Pruned if failure.kind == ErrorKind::UnknownTransaction => error,
-            ErrorKind::Pruned | ErrorKind::UnknownTransaction => failure,
-            _ => error,
-        };
-        // Another replica of our own shard may know more than this node.
-        let mut shards = homes::in_turn(&self.local.handle, self.local.homes.of(&params.id.0));
-        while let Some(shard) = shards.next().await {
-            match self.local.forward::<GetTransaction>(shard, &params, QUESTION).await {
-                Ok(found) => {
-                    self.local.homes.note(&params.id.0, shard);
-                    return Ok(found);
-                }
-                Err(error) => failure = worse(failure, error),
-            }
-        }
-        if failure.kind == ErrorKind::Pruned && search == Search::EveryReplica {
-            let connected = self.local.handle.swarm().connected();
-            for node in self.local.view.peer_book.among(connected).into_keys() {
-                match self.local.ask_replica(node, GetTransaction::NAME, &params, QUESTION).await {
-                    Ok(found) => return Ok(found),
-                    Err(error) => failure = worse(failure, error),
-                }
-            }
-        }
-        Err(failure)
-    }
-
-    /// Asks the shards that may have an operation, one after another. `by` names what identifies it.
-    async fn find_operation<M: OfShard<Params: Clone>>(
-        &self,
-        params: M::Params,
-        by: &str,
-        home: Option<ShardAddress>,
-    ) -> Result<M::Reply, RpcError> {
-        let (mut shards, caveat) = match home {
-            Some(home) => (stream::iter([home]).boxed(), String::new()),
-            None => (homes::in_turn(&self.local.handle, None), self.caveat()),
-        };
-        let mut failure =
-            RpcError::new(ErrorKind::UnknownOperation, format!("no operation with this {by} has run{caveat}"));
-        while let Some(shard) = shards.next().await {
-            match self.answer::<M>((!self.takes_part(shard)).then_some(shard), params.clone()).await {
-                Ok(found) => return Ok(found),
-                Err(error) if error.kind == ErrorKind::UnknownOperation => {}
-                // A shard that does not answer may have it.
-                Err(error) => failure = error,
-            }
-        }
-        Err(failure)
-    }
-
-    fn caveat(&self) -> String {
-        homes::caveat(self.local.handle.node().shard)
-    }
-
-    async fn credited(&self, shard: ShardAddress, id: &PaymentId) -> Result<Option<u64>, RpcError> {
-        if self.here(shard) {
-            return Ok(self.local.credited_epoch(id).await.map(|epoch| epoch.0));
-        }
-        self.local.ask_shard(shard, CREDITED, &Hex32::from(*id), QUESTION).await
-    }
-
-    /// Completes a payment's record with the epoch of its credit.
-    pub(crate) async fn with_credit(&self, mut found: schema::Transaction) -> Result<schema::Transaction, RpcError> {
-        if found.credited_epoch.is_none() && rank(found.stage) >= rank(Stage::Final) {
-            let payee_shard = smt_api::convert::shard(&found.payee_shard, self.level())?;
-            // The payer's side is known even if the payee's shard does not answer.
-            if let Ok(Some(epoch)) = self.credited(payee_shard, &found.id.into()).await {
-                found.credited_epoch = Some(Decimal(epoch));
-            }
-        }
-        if found.credited_epoch.is_some() && found.stage != Stage::Proven {
-            found.stage = Stage::Credited;
-        }
-        Ok(found)
-    }
-}
-
-impl Backend for NodeBackend {
-    async fn submit_transaction(&self, params: schema::SubmitTransaction) -> Result<schema::Submitted, RpcError> {
-        let (wait, patience) = (params.wait_for(), params.timeout());
-        let outcomes = self.submit_all(vec![params.payment], wait, patience).await;
-        let none = || Err(RpcError::new(ErrorKind::Internal, "internal error: the payment has no result"));
-        outcomes.into_iter().next().unwrap_or_else(none)
     }
 
     async fn submit_transactions(&self, params: schema::SubmitTransactions) -> Result<schema::SubmittedAll, RpcError> {
-        if self.level() == 0 {
+        if self.node.level() == 0 {
             // All payments belong to this shard. In larger networks, some may belong to shards with free queues.
-            self.local.check_room(params.payments.len())?;
+            self.gateway.check_room(params.payments.len())?;
         }
-        let (wait, patience) = (params.wait_for(), params.timeout());
-        let outcomes = self.submit_all(params.payments, wait, patience).await;
+        let (wait, timeout) = (params.wait_for(), params.timeout());
+        let outcomes = context::within(timeout, self.payments.submit_all(params.payments, wait)).await;
         Ok(schema::SubmittedAll { outcomes: outcomes.into_iter().map(Into::into).collect() })
     }
 
-    async fn get_account(&self, params: schema::ByAddress) -> Result<schema::Account, RpcError> {
-        let shard = self.address(&params.address)?.shard(self.level());
-        if self.takes_part(shard) {
-            return self.local.answer_here::<GetAccount>(params).await;
+    async fn submit_operation(&self, operation: HexBytes) -> Result<schema::OperationResult, RpcError> {
+        let signed = signed_operation(&operation, MAX_OPERATION_BYTES)?;
+        match signed.operation.object.shard(self.node.level()) {
+            shard if self.node.is_replica_of(shard) => {
+                self.node.guard::<methods::SubmitOperation>(self.objects.operate(signed)).await
+            }
+            shard => self.forwarder.ask_shard(shard, &Request::new(forwarded::OPERATE, operation.0)).await,
         }
-        match self.local.forward::<GetAccount>(shard, &params, QUESTION).await {
-            // The state of the newest cut is better than nothing.
-            Err(error) if self.here(shard) && error.kind == ErrorKind::ShardUnavailable => {
-                self.local.answer_here::<GetAccount>(params).await
+    }
+
+    async fn get_account(&self, params: schema::ByAddress) -> Result<schema::Account, RpcError> {
+        let shard = self.node.home(&params.address)?;
+        match self.answer_in::<methods::GetAccount>(shard, LIVE, params.clone()).await {
+            // On a follower, the state of the newest cut is better than nothing.
+            Err(error) if self.node.is_in(shard) && error.kind == ErrorKind::ShardUnavailable => {
+                self.answer_here::<methods::GetAccount>(params).await
             }
             answer => answer,
         }
     }
 
+    /// Also notes the shards of the listed payments, which the client may look up next.
     async fn get_account_history(&self, params: schema::AccountHistory) -> Result<schema::History, RpcError> {
-        let shard = self.address(&params.address)?.shard(self.level());
-        let history = self.answer::<GetAccountHistory>((!self.here(shard)).then_some(shard), params).await?;
+        let shard = self.node.home(&params.address)?;
+        let history = self.answer_in::<methods::GetAccountHistory>(shard, CUTS, params).await?;
         for entry in &history.entries {
-            let payer = self.address(&entry.counterparty).ok().filter(|_| entry.direction == schema::Direction::In);
-            self.local.homes.note(&entry.id.0, payer.map_or(shard, |payer| payer.shard(self.level())));
+            let payer = self.node.home(&entry.counterparty).ok().filter(|_| entry.direction == schema::Direction::In);
+            self.forwarder.homes.note(&entry.id.0, payer.unwrap_or(shard));
         }
         Ok(history)
     }
 
-    async fn get_transaction(&self, params: schema::ById) -> Result<schema::Transaction, RpcError> {
-        self.with_credit(self.find(&params.id.into(), Search::EveryReplica).await?).await
-    }
-
-    async fn get_transactions(&self, params: schema::ByIds) -> Result<schema::Transactions, RpcError> {
-        let ids: Vec<PaymentId> = params.ids.into_iter().map(PaymentId::from).collect();
-        let found = async { Ok(schema::Transactions { transactions: self.local.transactions(&ids).await? }) };
-        self.local.guard::<GetTransactions>(false, found).await
-    }
-
-    async fn get_timing(&self, params: schema::ById) -> Result<schema::Timing, RpcError> {
-        let home =
-            smt_api::convert::shard(&self.find(&params.id.into(), Search::EachShard).await?.shard, self.level())?;
-        self.answer::<GetTiming>((!self.takes_part(home)).then_some(home), params).await
+    /// A key can have a quota in every shard, and gets that of this node's.
+    async fn get_quota(&self, params: schema::ByAddress) -> Result<schema::QuotaInfo, RpcError> {
+        match self.node.address(&params.address)?.is_object() {
+            true => self.answer_in::<methods::GetQuota>(self.node.home(&params.address)?, LIVE, params).await,
+            false => self.answer_here::<methods::GetQuota>(params).await,
+        }
     }
 
     async fn get_activity(&self, params: schema::ActivityQuery) -> Result<schema::Activity, RpcError> {
-        let of_shard = |shard: ShardAddress| {
+        let of_shard = |shard: ShardAddress| async move {
             let params = schema::ActivityQuery { shard: Some(shard.into()) };
-            let answer = self.answer::<GetActivity>((!self.takes_part(shard)).then_some(shard), params);
-            self.local.hedge_activity(shard, answer)
+            if self.node.is_replica_of(shard) {
+                return self.answer_here::<methods::GetActivity>(params).await;
+            }
+            self.forwarder.ask_shard(shard, &Request::of::<methods::GetActivity>(&params).expecting(GATEWAY)).await
         };
         match params.shard {
-            Some(shard) => of_shard(smt_api::convert::shard(&shard, self.level())?).await,
-            None => Ok(self.local.network_activity(of_shard).await),
+            Some(shard) => of_shard(self.node.shard(&shard)?).await,
+            None => Ok(self.monitor.network_activity(of_shard).await),
         }
     }
 
-    async fn get_development_accounts(&self, _: schema::Empty) -> Result<schema::DevelopmentAccounts, RpcError> {
-        Ok(schema::DevelopmentAccounts { accounts: self.local.view.about.accounts.clone() })
-    }
-
-    async fn get_counters(&self, _: schema::Empty) -> Result<schema::Counters, RpcError> {
-        self.local.counters().await
-    }
-
-    async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
-        let id: PaymentId = params.id.into();
-        let home = smt_api::convert::shard(&self.find(&id, Search::EveryReplica).await?.shard, self.level())?;
-        self.answer::<GetReceipt>((!self.takes_part(home)).then_some(home), params).await
-    }
-
-    async fn get_proof(&self, params: schema::ByAddress) -> Result<schema::Proof, RpcError> {
-        let shard = self.address(&params.address)?.shard(self.level());
-        self.answer::<GetProof>((!self.here(shard)).then_some(shard), params).await
-    }
-
-    async fn submit_operation(&self, params: schema::SubmitOperation) -> Result<schema::OperationResult, RpcError> {
-        let signed = signed_operation(&params.operation, MAX_OPERATION_BYTES)?;
-        let shard = signed.operation.object.shard(self.level());
-        if self.takes_part(shard) {
-            return self.local.guard::<SubmitOperation>(false, self.local.operate(signed, params.timeout())).await;
-        }
-        let started = Instant::now();
-        loop {
-            let left = params.timeout().saturating_sub(started.elapsed());
-            match self.local.forward::<SubmitOperation>(shard, &params, left).await {
-                // Replicas let followers wait for a moment only. The same bytes again are safe.
-                Err(error) if error.kind == ErrorKind::Timeout && started.elapsed() < params.timeout() => {}
-                answer => return answer,
-            }
-        }
-    }
-
-    async fn get_time(&self, params: schema::ObjectQuery) -> Result<schema::ShardTime, RpcError> {
-        let shard = self.address(&params.object)?.shard(self.level());
-        self.answer::<GetTime>((!self.here(shard)).then_some(shard), params).await
+    /// Asks the shard `home` for an operation, or else all shards that may have it. `by` names what identifies the operation.
+    async fn find_operation<M: Local<Params: Clone + Sync>>(
+        &self,
+        home: Option<ShardAddress>,
+        by: &str,
+        params: M::Params,
+    ) -> Result<M::Reply, RpcError> {
+        let ask = |shard| self.answer_in::<M>(shard, LIVE, params.clone()).boxed();
+        let (found, caveat) = match home {
+            Some(home) => (ask(home).await.map_err(|error| vec![error]), String::new()),
+            None => (self.forwarder.search(None, ask).await, self.forwarder.homes.caveat()),
+        };
+        found.map_err(|errors| {
+            // A shard that does not answer may have it.
+            let doubt = errors.into_iter().rfind(|error| error.kind != ErrorKind::UnknownOperation);
+            let text = format!("no operation with this {by} has run{caveat}");
+            doubt.unwrap_or_else(|| RpcError::new(ErrorKind::UnknownOperation, text))
+        })
     }
 
     async fn get_operation(&self, params: schema::OperationQuery) -> Result<schema::OperationRecord, RpcError> {
-        let home = params.object.as_ref().map(|object| self.address(object)).transpose()?;
-        self.find_operation::<GetOperation>(params, "id", home.map(|home| home.shard(self.level()))).await
-    }
-
-    async fn get_operation_at(&self, params: schema::OrdinalQuery) -> Result<schema::OperationRecord, RpcError> {
-        let home = params.shard.as_ref().map(|shard| smt_api::convert::shard(shard, self.level())).transpose()?;
-        self.find_operation::<GetOperationAt>(params, "ordinal", home).await
-    }
-
-    async fn get_operations(&self, params: schema::OperationsQuery) -> Result<schema::Operations, RpcError> {
-        self.answer::<GetOperations>(self.elsewhere(&params.object)?, params).await
-    }
-
-    async fn read_object(&self, params: schema::ReadObject) -> Result<schema::ObjectAnswer, RpcError> {
-        self.answer::<ReadObject>(self.elsewhere(&params.object)?, params).await
-    }
-
-    async fn get_object(&self, params: schema::ObjectQuery) -> Result<schema::ObjectInfo, RpcError> {
-        self.answer::<GetObject>(self.elsewhere(&params.object)?, params).await
-    }
-
-    async fn get_program(&self, params: schema::ProgramQuery) -> Result<schema::ProgramReply, RpcError> {
-        let elsewhere = params.object.as_ref().map(|object| self.elsewhere(object)).transpose()?;
-        self.answer::<GetProgram>(elsewhere.flatten(), params).await
-    }
-
-    async fn get_quota(&self, params: schema::ByAddress) -> Result<schema::QuotaInfo, RpcError> {
-        // A key can have a quota in every shard.
-        let is_object = self.address(&params.address)?.is_object();
-        self.answer::<GetQuota>(self.elsewhere(&params.address)?.filter(|_| is_object), params).await
-    }
-
-    async fn get_object_state(&self, params: schema::ObjectStateQuery) -> Result<schema::ObjectState, RpcError> {
-        self.answer::<GetObjectState>(self.elsewhere(&params.object)?, params).await
-    }
-
-    async fn get_scheduled_calls(&self, params: schema::ObjectQuery) -> Result<schema::ScheduledCalls, RpcError> {
-        self.answer::<GetScheduledCalls>(self.elsewhere(&params.object)?, params).await
-    }
-
-    async fn replay_operation(&self, params: schema::ReplayQuery) -> Result<schema::Replayed, RpcError> {
-        self.answer::<ReplayOperation>(self.elsewhere(&params.object)?, params).await
-    }
-
-    async fn get_object_proof(&self, params: schema::ObjectProofQuery) -> Result<schema::Proof, RpcError> {
-        self.answer::<GetObjectProof>(self.elsewhere(&params.object)?, params).await
-    }
-
-    async fn get_payment_proof(&self, params: schema::ById) -> Result<schema::PaymentProof, RpcError> {
-        let id: PaymentId = params.id.into();
-        let found = self.find(&id, Search::EachShard).await?;
-        if found.stage == Stage::Void {
-            return Err(RpcError::new(ErrorKind::SlotVoid, "the payment's slot is void: it will never be applied"));
+        if self.node.view.genesis.is_closed() {
+            // An id is a hash over the arguments, so the error must not tell a stranger whether the operation exists.
+            access::logged_in()?;
         }
-        let home = smt_api::convert::shard(&found.shard, self.level())?;
-        self.answer::<GetPaymentProof>((!self.here(home)).then_some(home), params).await
+        self.objects.get_operation(params).await
     }
 
-    async fn get_seq_proof(&self, params: schema::ById) -> Result<schema::SeqProof, RpcError> {
-        let id: PaymentId = params.id.into();
-        let home = smt_api::convert::shard(&self.find(&id, Search::EachShard).await?.shard, self.level())?;
-        self.answer::<GetSeqProof>((!self.here(home)).then_some(home), params).await
+    /// Answers a call that another node has forwarded. Returns the outcome in JSON.
+    pub(crate) fn serve<'a>(&'a self, call: &'a Call, is_guest: bool) -> BoxFuture<'a, Result<Vec<u8>, RpcError>> {
+        let (method, row) = (call.method.as_str(), methods::find(&call.method));
+        // Followers get what they need to serve their clients. That excludes proofs of payments, each of which may read a whole epoch.
+        let is_for_followers = forwarded::FOR_FOLLOWERS.contains(&method)
+            || row.is_some_and(|row| row.forwarding == Forwarding::Followers);
+        match row {
+            _ if is_guest && !is_for_followers => std::future::ready(Err(not_served(method))).boxed(),
+            Some(_) => serve_method(self, method, &call.params),
+            None => self.serve_internal(method, &call.params).boxed(),
+        }
     }
 
-    async fn get_link(&self, params: schema::LinkQuery) -> Result<schema::Link, RpcError> {
-        self.link(params).await
-    }
-
-    async fn get_snapshot(&self, params: schema::SnapshotQuery) -> Result<schema::Snapshot, RpcError> {
-        self.snapshot(params).await
-    }
-
-    async fn get_hand_overs(&self, params: schema::HandOversQuery) -> Result<schema::HandOvers, RpcError> {
-        self.hand_overs(params).await
-    }
-
-    async fn get_global_cut(&self, params: schema::GlobalCutQuery) -> Result<schema::GlobalCut, RpcError> {
-        self.global_cut(params).await
-    }
-
-    async fn get_global_proof(&self, _: schema::Empty) -> Result<schema::GlobalProof, RpcError> {
-        self.local.global_proof()
-    }
-
-    async fn get_triangle_proof(&self, params: schema::TriangleProofQuery) -> Result<schema::TriangleProof, RpcError> {
-        self.local.serve_prover(params).await
-    }
-
-    async fn submit_triangle_proof(&self, params: schema::TriangleProof) -> Result<schema::SubmittedProof, RpcError> {
-        self.local.take_from_prover(params).await
-    }
-
-    async fn get_state_parts(&self, params: schema::StatePartsQuery) -> Result<schema::StatePartsReply, RpcError> {
-        let shard = smt_api::convert::shard(&params.shard, self.level())?;
-        self.answer::<GetStateParts>((!self.here(shard)).then_some(shard), params).await
-    }
-
-    async fn get_proof_status(&self, _: schema::Empty) -> Result<schema::ProofStatus, RpcError> {
-        Ok(self.local.proof_status())
-    }
-
-    async fn get_evidence(&self, params: schema::Empty) -> Result<schema::Evidence, RpcError> {
-        self.local.answer_here::<GetEvidence>(params).await
-    }
-
-    async fn get_seats(&self, _: schema::Empty) -> Result<schema::Seats, RpcError> {
-        self.local.seats().await
-    }
-
-    async fn get_peers(&self, _: schema::Empty) -> Result<schema::Peers, RpcError> {
-        let view = &self.local.view;
-        let status = self.local.handle.swarm().peers();
-        let peers = status.iter().map(|peer| {
-            let node = view.peer_book.node(&peer.peer);
-            schema::Peer {
-                peer_id: peer.peer.to_string(),
-                connected: peer.connected,
-                wire_version: peer.version,
-                waiting: u32::try_from(peer.waiting).unwrap_or(u32::MAX),
-                multiaddr: peer.addr.as_ref().map(ToString::to_string),
-                shard: node.map(|node| node.shard.into()),
-                replica: node.map(|node| node.replica.0),
-                round_trip_us: peer.round_trip.map(|time| Decimal(u64::try_from(time.as_micros()).unwrap_or(u64::MAX))),
+    /// Answers a call that only nodes make, and that is therefore not in the method table.
+    async fn serve_internal(&self, method: &str, params: &[u8]) -> Result<Vec<u8>, RpcError> {
+        match method {
+            forwarded::SUBMIT => {
+                let params = Submit::from_bytes(params, REQUEST_BYTES_MAX).map_err(malformed)?;
+                success(&self.gateway.submit_forwarded(params).await?)
             }
-        });
-        Ok(schema::Peers { peers: peers.collect() })
-    }
-
-    async fn get_bootnodes(&self, _: schema::Empty) -> Result<schema::Bootnodes, RpcError> {
-        let records = self.local.view.records.page(district(self.local.handle.node().shard), None);
-        Ok(schema::Bootnodes { records: records.into_iter().map(HexBytes).collect() })
-    }
-
-    async fn faucet(&self, params: schema::Faucet) -> Result<schema::Submitted, RpcError> {
-        self.call_faucet(params).await
-    }
-
-    async fn node_info(&self, params: schema::Empty) -> Result<schema::NodeInfo, RpcError> {
-        self.local.node_info(params).await
-    }
-
-    async fn get_replica(&self, params: schema::ReplicaQuery) -> Result<schema::NodeInfo, RpcError> {
-        let shard = smt_api::convert::shard(&params.shard, self.level())?;
-        let node = NodeId { shard, replica: ReplicaIndex(params.replica) };
-        if node == self.local.handle.node() {
-            return self.local.node_info(schema::Empty {}).await;
+            forwarded::OPERATE => {
+                let signed = signed_operation(&HexBytes(params.to_vec()), MAX_OPERATION_BYTES)?;
+                success(&self.node.guard::<methods::SubmitOperation>(self.objects.operate(signed)).await?)
+            }
+            forwarded::EVALUATE => success(&self.objects.evaluate(decode(text(params)?)?).await?),
+            forwarded::CHANGES => success(&self.feeds.serve_changes(parse(params)?).await?),
+            forwarded::ACTIVITY => success(&self.feeds.serve_activity(parse(params)?).await?),
+            forwarded::TIMED => success(&self.monitor.timed().await),
+            forwarded::TIME_TO_FINAL => success(&self.monitor.time_to_final(&parse(params)?)),
+            forwarded::PROVEN => success(&self.proof_exchange.list_proofs(&parse(params)?)?),
+            forwarded::RECEIPTS => success(&self.receipts.for_replica(decode(text(params)?)?).await),
+            forwarded::CREDITED => {
+                let epoch = self.accounts.credited_epoch(&parse::<Hex32>(params)?.into()).await;
+                if epoch.is_none() {
+                    self.node.check_fresh()?;
+                }
+                success(&epoch.map(|epoch| epoch.0))
+            }
+            forwarded::WAIT_CREDITED => {
+                self.node.check_fresh()?;
+                let ids = decode::<schema::ByIds>(text(params)?)?.ids;
+                success(&self.accounts.wait_credited(&ids.into_iter().map(PaymentId::from).collect::<Vec<_>>()).await)
+            }
+            other => Err(not_served(other)),
         }
-        self.local.handle.visits.reach(shard).await;
-        self.local.ask_replica(node, GetNodeInfo::NAME, &schema::Empty {}, QUESTION).await
-    }
-
-    async fn get_genesis(&self, params: schema::GenesisQuery) -> Result<schema::GenesisReply, RpcError> {
-        self.local.get_genesis(&params)
-    }
-
-    async fn subscribe(&self, request: schema::Subscribe, sink: EventSink) -> Result<(), RpcError> {
-        self.start_subscription(request, sink).await
-    }
-
-    fn health(&self) -> Health {
-        self.local.signs().health()
-    }
-
-    fn realm(&self) -> Realm {
-        self.local.realm()
-    }
-
-    async fn metrics(&self, traffic: TrafficSample) -> String {
-        metrics::text(Sample { traffic, ..self.local.measure().await })
     }
 }
 
-/// What replicas answer about their own shard, also for others that forward a request.
-impl Local {
-    pub(crate) async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
-        Ok(schema::ReceiptReply { receipt: HexBytes(self.receipt_of(&params.id.into()).await?.to_bytes()) })
-    }
+/// Whether a node knows enough of a shard to answer a method.
+type Knows = fn(&Node, ShardAddress) -> bool;
+const LIVE: Knows = Node::is_replica_of;
+const CUTS: Knows = Node::is_in;
 
-    /// An account with its proof in the newest cut that has a certified header.
-    pub(crate) async fn get_proof(&self, params: schema::ByAddress) -> Result<schema::Proof, RpcError> {
-        let address = self.address(&params.address)?;
-        let (certified, proof) = self.at_certified(move |replica| replica.ledger().account_proof(&address)).await?;
-        Ok(schema::Proof {
-            address: params.address,
-            shard: self.handle.node().shard.into(),
-            epoch: Decimal(certified.header.epoch.0),
-            header: HexBytes(certified.header.to_bytes()),
-            signatures: convert::signatures(&certified),
-            proof: HexBytes(proof.to_bytes()),
-            light: self.light(address).await.map(HexBytes),
-        })
+/// A method that the local replica can answer.
+trait Local: Access {
+    fn answer(router: &Router, params: Self::Params) -> impl Future<Output = Result<Self::Reply, RpcError>> + Send;
+}
+
+/// A method as clients call it, whatever its shard is.
+pub(crate) trait Routed: MethodDef {
+    fn call(router: &Router, params: Self::Params) -> impl Future<Output = Result<Self::Reply, RpcError>> + Send;
+}
+
+/// Implements a function of [`Local`] or of [`Routed`] for some methods.
+macro_rules! implement {
+    ($trait:ident::$function:ident($router:ident, $params:ident) { $($def:ident => $body:expr,)* }) => {$(
+        impl $trait for methods::$def {
+            async fn $function($router: &Router, $params: Self::Params) -> Result<Self::Reply, RpcError> {
+                $body.await
+            }
+        }
+    )*};
+}
+
+implement!(Local::answer(router, params) {
+    GetAccount => router.accounts.get_account(params),
+    GetAccountHistory => router.accounts.get_account_history(params),
+    GetTransaction => router.lookup.get_transaction(params),
+    GetTransactions => router.lookup.get_transactions(params),
+    GetSeqProof => router.lookup.get_seq_proof(params),
+    GetReceipt => router.receipts.get_receipt(params),
+    GetCounters => router.gateway.get_counters(params),
+    CallFaucet => router.faucet.faucet(params),
+    GetOperation => router.get_operation(params),
+    GetOperationAt => router.objects.get_operation_at(params),
+    GetOperations => router.objects.get_operations(params),
+    ReadObject => router.objects.read_object(params),
+    GetObject => router.objects.get_object(params),
+    GetProgram => router.objects.get_program(params),
+    GetQuota => router.objects.get_quota(params),
+    GetObjectState => router.objects.get_object_state(params),
+    GetScheduledCalls => router.objects.get_scheduled_calls(params),
+    ReplayOperation => router.objects.replay_operation(params),
+    GetObjectProof => router.objects.get_object_proof(params),
+    GetProof => router.paths.get_proof(params),
+    GetPaymentProof => router.paths.get_payment_proof(params),
+    GetStateParts => router.paths.get_state_parts(params),
+    GetLink => router.snapshots.get_link(params),
+    GetSnapshot => router.snapshots.get_snapshot(params),
+    GetHandOvers => router.snapshots.get_hand_overs(params),
+    GetGlobalCut => router.snapshots.get_global_cut(params),
+    GetGlobalProof => router.proofs.get_global_proof(params),
+    GetProofStatus => router.proofs.get_proof_status(params),
+    GetTriangleProof => router.proof_exchange.get_triangle_proof(params),
+    SubmitTriangleProof => router.proof_exchange.submit_triangle_proof(params),
+    GetNodeInfo => router.status.node_info(params),
+    GetTime => router.status.get_time(params),
+    GetPeers => router.status.get_peers(params),
+    GetBootnodes => router.status.get_bootnodes(params),
+    GetDevelopmentAccounts => router.status.get_development_accounts(params),
+    GetSeats => router.committee.get_seats(params),
+    GetEvidence => router.committee.get_evidence(params),
+    GetGenesis => router.genesis.get_genesis(params),
+    GetActivity => router.monitor.get_activity(params),
+    GetTiming => router.monitor.get_timing(params),
+});
+
+implement!(Routed::call(router, params) {
+    SubmitTransaction => context::within(params.timeout(), router.payments.submit(params.payment.clone(), params.wait_for())),
+    SubmitTransactions => router.submit_transactions(params),
+    SubmitOperation => context::within(params.timeout(), router.submit_operation(params.operation)),
+    CallFaucet => context::within(params.timeout(), router.faucet.call(params)),
+    GetAccount => router.get_account(params),
+    GetAccountHistory => router.get_account_history(params),
+    GetTransaction => router.lookup.find_with_credit(params.id, Search::EveryReplica),
+    GetOperation => {
+        let home = params.object.as_ref().map(|object| router.node.home(object)).transpose()?;
+        router.find_operation::<Self>(home, "id", params)
+    },
+    GetOperationAt => {
+        let home = params.shard.as_ref().map(|shard| router.node.shard(shard)).transpose()?;
+        router.find_operation::<Self>(home, "ordinal", params)
+    },
+    GetQuota => router.get_quota(params),
+    GetActivity => router.get_activity(params),
+    GetReplica => router.status.get_replica(params),
+    GetLink => router.snapshots.link(params),
+    GetSnapshot => router.snapshots.snapshot(params),
+    GetHandOvers => router.snapshots.hand_overs(params),
+    GetGlobalCut => router.snapshots.global_cut(params),
+    GetTriangleProof => router.proof_exchange.serve_prover(params),
+    SubmitTriangleProof => router.proof_exchange.take_from_prover(params),
+});
+
+/// A parameter that names a shard.
+trait Home {
+    fn shard(&self, router: &Router) -> impl Future<Output = Result<ShardAddress, RpcError>> + Send;
+}
+
+impl Home for AddressText {
+    async fn shard(&self, router: &Router) -> Result<ShardAddress, RpcError> {
+        router.node.home(self)
     }
+}
+
+impl Home for Option<AddressText> {
+    async fn shard(&self, router: &Router) -> Result<ShardAddress, RpcError> {
+        self.as_ref().map_or(Ok(router.node.id().shard), |address| router.node.home(address))
+    }
+}
+
+impl Home for ShardWord {
+    async fn shard(&self, router: &Router) -> Result<ShardAddress, RpcError> {
+        router.node.shard(self)
+    }
+}
+
+/// The id of a payment.
+impl Home for Hex32 {
+    async fn shard(&self, router: &Router) -> Result<ShardAddress, RpcError> {
+        router.node.shard(&router.lookup.find(*self, Search::EveryReplica).await?.shard)
+    }
+}
+
+/// Routes a method by its column in the table.
+macro_rules! route {
+    ($def:ident, Custom) => {};
+    ($def:ident, Own) => {
+        implement!(Routed::call(router, params) { $def => router.answer_here::<Self>(params), });
+    };
+    ($def:ident, Live($field:ident)) => { route!($def, $field, LIVE); };
+    ($def:ident, Cuts($field:ident)) => { route!($def, $field, CUTS); };
+    ($def:ident, $field:ident, $knows:ident) => {
+        implement!(Routed::call(router, params) {
+            $def => router.answer_in::<Self>(params.$field.shard(router).await?, $knows, params),
+        });
+    };
+}
+
+/// Answers a method for another node, if the table allows that.
+macro_rules! serve {
+    ($def:ident, Never, $router:ident, $params:ident) => {
+        std::future::ready(Err(not_served(methods::$def::NAME))).boxed()
+    };
+    ($def:ident, $forwarding:ident, $router:ident, $params:ident) => {
+        async move { success(&$router.answer_here::<methods::$def>(decode(text($params)?)?).await?) }.boxed()
+    };
+}
+
+macro_rules! routes {
+    (
+        backend {
+            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+              $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
+        }
+        server { $($ignored:tt)* }
+    ) => {
+        $(route!($def, $home $(($field))?);)*
+
+        fn serve_method<'a>(router: &'a Router, method: &str, params: &'a [u8]) -> BoxFuture<'a, Result<Vec<u8>, RpcError>> {
+            match method {
+                $($name => serve!($def, $forwarding, router, params),)*
+                other => std::future::ready(Err(not_served(other))).boxed(),
+            }
+        }
+    };
+}
+for_each_method!(routes);
+
+fn text(params: &[u8]) -> Result<&str, RpcError> {
+    std::str::from_utf8(params).map_err(malformed)
+}
+
+fn parse<P: DeserializeOwned>(params: &[u8]) -> Result<P, RpcError> {
+    serde_json::from_slice(params).map_err(malformed)
+}
+
+fn malformed(error: impl ToString) -> RpcError {
+    RpcError::new(ErrorKind::InvalidParams, error.to_string())
+}
+
+fn not_served(method: &str) -> RpcError {
+    RpcError::new(ErrorKind::UnknownMethod, format!("this node does not answer {method:.80?} for the node that asks"))
+}
+
+/// The outcome of a forwarded call that has succeeded.
+fn success(reply: &impl Serialize) -> Result<Vec<u8>, RpcError> {
+    serde_json::to_vec(&Ok::<_, ()>(reply)).map_err(|error| RpcError::new(ErrorKind::Internal, error.to_string()))
+}
+
+/// The outcome of a forwarded call that has failed.
+pub(crate) fn failure(error: &RpcError) -> Vec<u8> {
+    serde_json::to_vec(&Err::<(), _>(error)).unwrap_or_default()
 }

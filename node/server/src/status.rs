@@ -1,4 +1,10 @@
-//! Describes this node for `smt_nodeInfo`, and tells its shard's time.
+//! Reports on this node.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `health`, [`measure`] | judge its health, and collect its metrics |
+//! | [`seats`], [`genesis`] | report its committee, and serve its genesis |
+//! | [`activity`], `reused` | list the newest payments and operations; clients share one answer for a moment |
 
 pub(crate) mod activity;
 pub(crate) mod genesis;
@@ -7,22 +13,39 @@ pub(crate) mod measure;
 pub(crate) mod reused;
 pub(crate) mod seats;
 
-use crate::payments::accounts::Local;
+use crate::forwarder::{Forwarder, Request};
+use crate::node::Node;
+use crate::tasks::disk::DiskWatch;
+use health::Signs;
 use smt_api::backend::Realm;
 use smt_api::error::RpcError;
+use smt_api::methods::GetNodeInfo;
 use smt_api::openrpc::API_VERSION;
 use smt_api::schema;
 use smt_api::stage::Stage;
-use smt_api::wire::Decimal;
+use smt_api::wire::{Decimal, HexBytes};
+use smt_consensus::topology::district;
 use smt_ledger::objects::{built_in, registry_of};
-use smt_types::Lamport;
 use smt_types::limits::UNIT_BYTES;
+use smt_types::message::NodeId;
+use smt_types::{Lamport, ReplicaIndex};
+use std::sync::Arc;
 
-impl Local {
+/// Describes this node and its peers.
+pub(crate) struct Status {
+    pub(crate) node: Node,
+    pub(crate) forwarder: Arc<Forwarder>,
+    pub(crate) disk: Arc<DiskWatch>,
+    pub(crate) faucet: Option<schema::FaucetInfo>,
+    /// The endpoint of the network's faucet, if this node has none.
+    pub(crate) faucet_url: Option<String>,
+}
+
+impl Status {
     /// What this node is, and how it does.
     pub(crate) async fn node_info(&self, _: schema::Empty) -> Result<schema::NodeInfo, RpcError> {
-        let (view, node) = (&self.view, self.handle.node());
-        let lamport = self.handle.ask(|replica, _| replica.lamport()).await.unwrap_or(Lamport(0));
+        let (view, node) = (&self.node.view, self.node.id());
+        let lamport = self.node.ask(|replica, _| replica.lamport()).await.unwrap_or(Lamport(0));
         let health = self.signs().health();
         let committee = view.network.committee(node.shard);
         let text = |address| smt_api::convert::address_text(&address, view.hrp());
@@ -39,47 +62,47 @@ impl Local {
             level: view.genesis.level,
             committee_size: committee.and_then(|c| u8::try_from(c.size()).ok()).unwrap_or(0),
             quorum: committee.and_then(|c| u8::try_from(c.quorum()).ok()).unwrap_or(0),
-            epoch: Decimal(self.handle.status().epoch),
-            first_epoch: Decimal(self.first_kept().0),
+            epoch: Decimal(self.node.handle.status().epoch),
+            first_epoch: Decimal(self.node.first_kept().0),
             epoch_ms: view.genesis.epoch_ms,
             readiness: health.readiness,
             readiness_reasons: health.reasons,
-            time_us: Decimal(self.shard_time_us()),
+            time_us: Decimal(self.node.shard_time_us()),
             uptime_ms: Decimal(view.clock.uptime_ms()),
             lamport: Decimal(lamport.0),
-            payments: Decimal(self.handle.pulse().reached(Stage::Final)),
-            peers: u32::try_from(self.handle.swarm().connected().len()).unwrap_or(u32::MAX),
-            disk_free_bytes: self.watch.disk_free_bytes().map(Decimal),
+            payments: Decimal(self.node.handle.pulse().reached(Stage::Final)),
+            peers: u32::try_from(self.node.handle.swarm().connected().len()).unwrap_or(u32::MAX),
+            disk_free_bytes: self.disk.disk_free_bytes().map(Decimal),
             limits: self.limits_info(),
-            faucet: self.faucet_info(),
-            faucet_url: self.faucet_url(),
+            faucet: self.faucet.clone(),
+            faucet_url: self.faucet_url.clone(),
             object: text(built_in(node.shard)),
             registry: text(registry_of(node.shard)),
         })
     }
 
     pub(crate) async fn get_time(&self, _: schema::ObjectQuery) -> Result<schema::ShardTime, RpcError> {
-        Ok(schema::ShardTime { time_us: Decimal(self.shard_time_us()) })
+        Ok(schema::ShardTime { time_us: Decimal(self.node.shard_time_us()) })
     }
 
     pub(crate) fn realm(&self) -> Realm {
         Realm {
-            network: self.view.genesis.network,
-            genesis_hash: self.view.genesis_hash,
-            is_closed: self.view.genesis.is_closed(),
-            node: blake3::hash(&self.handle.swarm().local_peer().to_bytes()).into(),
-            time_us: self.peers_time_us(),
-            shard: self.handle.node().shard,
-            shard_time_us: self.shard_time_us(),
+            network: self.node.view.genesis.network,
+            genesis_hash: self.node.view.genesis_hash,
+            is_closed: self.node.view.genesis.is_closed(),
+            node: blake3::hash(&self.node.handle.swarm().local_peer().to_bytes()).into(),
+            time_us: self.node.peers_time_us(),
+            shard: self.node.id().shard,
+            shard_time_us: self.node.shard_time_us(),
         }
     }
 
     fn limits_info(&self) -> schema::LimitsInfo {
-        let (genesis, shard) = (&self.view.genesis, self.handle.node().shard);
+        let (genesis, shard) = (&self.node.view.genesis, self.node.id().shard);
         let prices =
             genesis.limits.prices.zip(genesis.fee_account(shard)).map(|(prices, account)| schema::PricesInfo {
                 fee: Decimal(prices.fee.0),
-                fee_account: smt_api::convert::address_text(&account, self.view.hrp()),
+                fee_account: smt_api::convert::address_text(&account, self.node.view.hrp()),
                 unit_price: Decimal(prices.unit_price.0),
                 units_max: prices.units_max,
                 unit_bytes: u32::try_from(UNIT_BYTES).unwrap_or(u32::MAX),
@@ -89,5 +112,63 @@ impl Local {
             bytes_per_second: Decimal(genesis.limits.bytes_per_second),
             prices,
         }
+    }
+
+    /// The facts for health checks. Reads only existing values and never waits.
+    pub(crate) fn signs(&self) -> Signs {
+        let follows = self.node.id().is_follower();
+        Signs {
+            status: self.node.handle.status(),
+            pulse: self.node.handle.pulse(),
+            now_us: self.node.view.clock.now(),
+            time_ahead_us: self.node.time_ahead_us(),
+            behind: self.node.behind(),
+            reachable: self.node.connected_replicas().len(),
+            // A follower needs one replica of its shard.
+            quorum: if follows { 1 } else { self.node.quorum() },
+            follows,
+            disk_free_bytes: self.disk.disk_free_bytes(),
+        }
+    }
+
+    pub(crate) async fn get_replica(&self, params: schema::ReplicaQuery) -> Result<schema::NodeInfo, RpcError> {
+        let shard = self.node.shard(&params.shard)?;
+        let node = NodeId { shard, replica: ReplicaIndex(params.replica) };
+        if node == self.node.id() {
+            return self.node_info(schema::Empty {}).await;
+        }
+        self.node.handle.visits.reach(shard).await;
+        self.forwarder.ask_replica(node, &Request::of::<GetNodeInfo>(&schema::Empty {})).await
+    }
+
+    pub(crate) async fn get_peers(&self, _: schema::Empty) -> Result<schema::Peers, RpcError> {
+        let view = &self.node.view;
+        let status = self.node.handle.swarm().peers();
+        let peers = status.iter().map(|peer| {
+            let node = view.peer_book.node(&peer.peer);
+            schema::Peer {
+                peer_id: peer.peer.to_string(),
+                connected: peer.connected,
+                wire_version: peer.version,
+                waiting: u32::try_from(peer.waiting).unwrap_or(u32::MAX),
+                multiaddr: peer.addr.as_ref().map(ToString::to_string),
+                shard: node.map(|node| node.shard.into()),
+                replica: node.map(|node| node.replica.0),
+                round_trip_us: peer.round_trip.map(|time| Decimal(u64::try_from(time.as_micros()).unwrap_or(u64::MAX))),
+            }
+        });
+        Ok(schema::Peers { peers: peers.collect() })
+    }
+
+    pub(crate) async fn get_bootnodes(&self, _: schema::Empty) -> Result<schema::Bootnodes, RpcError> {
+        let records = self.node.view.records.page(district(self.node.id().shard), None);
+        Ok(schema::Bootnodes { records: records.into_iter().map(HexBytes).collect() })
+    }
+
+    pub(crate) async fn get_development_accounts(
+        &self,
+        _: schema::Empty,
+    ) -> Result<schema::DevelopmentAccounts, RpcError> {
+        Ok(schema::DevelopmentAccounts { accounts: self.node.view.about.accounts.clone() })
     }
 }

@@ -1,30 +1,36 @@
-//! Starts and ends subscriptions. Each one sleeps until a [feed](crate::subscriptions::feeds) reports a change that may concern it.
+//! Starts and ends subscriptions. Each one sleeps until a [feed](crate::feeds) reports a change that may concern it.
 //!
 //! A subscription must not fall silent while its shard goes on. So it ends with `behind` if it is fed by this node and that is behind, or by
 //! another shard of which no replica can answer.
 
-pub(crate) mod answers;
-pub(crate) mod epochs;
-pub(crate) mod feeds;
+mod answers;
+mod epochs;
 
+use crate::clients::Budget;
+use crate::context::{self, Context};
 use crate::live::Query;
+use crate::node::Node;
+use crate::payments::lookup::Search;
 use crate::router::access::check_owner;
-use crate::router::{NodeBackend, QUESTION, Search};
-use crate::viewer;
+use crate::router::{Routed, Router};
+use answers::Answers;
 use futures::FutureExt as _;
 use futures::future::select_all;
+use smt_api::EventSink;
 use smt_api::access::Audience;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::methods::GetSnapshot;
+use smt_api::methods::{GetAccount, GetObject, GetOperations, GetSnapshot};
 use smt_api::schema::{self, Event, Topic};
 use smt_api::stage::{Stage, rank};
 use smt_api::wire::{AddressText, Decimal};
-use smt_api::{Backend as _, EventSink};
 use smt_consensus::topology::district;
 use smt_ledger::objects::ReadSet;
-use smt_types::PaymentId;
 use smt_types::log::{ordinal, position_of};
+use smt_types::{PaymentId, ShardAddress};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
+use tokio::sync::Notify;
 
 /// Least time between two looks at a payment or an account, and before a retry.
 const LOOK: Duration = Duration::from_millis(100);
@@ -32,57 +38,91 @@ const LOOK: Duration = Duration::from_millis(100);
 /// Least time between two searches for new operations of an object.
 const SCAN: Duration = Duration::from_millis(20);
 
+/// Interval at which the node checks whether it is behind, for all subscriptions together.
+const BEHIND_LOOK: Duration = Duration::from_millis(500);
+
 /// Passes on the errors that end a subscription as `behind`, and leaves all other results to the caller.
-pub(crate) fn unless_behind<T>(result: Result<T, RpcError>) -> Result<Result<T, RpcError>, RpcError> {
+fn unless_behind<T>(result: Result<T, RpcError>) -> Result<Result<T, RpcError>, RpcError> {
     match result {
         Err(error) if matches!(error.kind, ErrorKind::Behind | ErrorKind::ShardUnavailable) => Err(error),
         other => Ok(other),
     }
 }
 
-impl NodeBackend {
+/// The subscriptions of all clients.
+pub(crate) struct Subscriptions {
+    node: Node,
+    router: Arc<Router>,
+    answers: Arc<Answers>,
+    lookups: AtomicUsize,
+    fell_behind: Notify,
+}
+
+impl Subscriptions {
+    pub(crate) fn new(router: Arc<Router>) -> Subscriptions {
+        let (node, answers) = (router.node.clone(), Arc::new(Answers::new(&router)));
+        Subscriptions { node, router, answers, lookups: 0.into(), fell_behind: Notify::new() }
+    }
+
+    /// How often subscriptions have looked for news.
+    pub(crate) fn lookups(&self) -> usize {
+        self.lookups.load(Ordering::Relaxed).wrapping_add(self.answers.runs.load(Ordering::Relaxed))
+    }
+
+    /// Ends the subscriptions that this node feeds whenever it is behind. Runs until the task is aborted.
+    pub(crate) async fn announce_behind(self: Arc<Self>) {
+        loop {
+            if self.node.behind().is_some() {
+                self.fell_behind.notify_waiters();
+            }
+            tokio::time::sleep(BEHIND_LOOK).await;
+        }
+    }
+
     /// Sends the events of a topic to `sink` from now on.
-    pub(crate) async fn start_subscription(&self, request: schema::Subscribe, sink: EventSink) -> Result<(), RpcError> {
-        let (backend, events) = (NodeBackend::new(self.local.clone()), sink.clone());
+    pub(crate) async fn start(self: &Arc<Self>, request: schema::Subscribe, sink: EventSink) -> Result<(), RpcError> {
+        let (this, events) = (self.clone(), sink.clone());
         let needs =
             |what| RpcError::new(ErrorKind::InvalidParams, format!("topic {} needs {what}", request.topic.word()));
-        if self.local.view.genesis.is_closed() && request.topic.audience() != Audience::Anyone {
+        if self.node.view.genesis.is_closed() && request.topic.audience() != Audience::Anyone {
             let object = request.address.clone().ok_or_else(|| needs("`address`"))?;
-            let owner = self.get_object(schema::ObjectQuery { object }).await?.owner;
-            check_owner(owner.map(|owner| self.address(&owner)).transpose()?)?;
+            let owner = GetObject::call(&self.router, schema::ObjectQuery { object }).await?.owner;
+            check_owner(owner.map(|owner| self.node.address(&owner)).transpose()?)?;
         }
         let (is_fed_here, follow) = match request.topic {
             Topic::Epochs => {
-                let shard = request.shard.map(|shard| smt_api::convert::shard(&shard, self.level())).transpose()?;
-                let shard = shard.unwrap_or(self.local.handle.node().shard);
+                let shard = request.shard.map(|shard| self.node.shard(&shard)).transpose()?;
+                let shard = shard.unwrap_or(self.node.id().shard);
                 let from = request.from.map(|from| from.0);
-                if !self.here(shard) {
+                if !self.node.is_in(shard) {
                     // No shard has reached this epoch, but only a replica that is not behind reports that.
                     let probe =
                         schema::SnapshotQuery { shard: shard.into(), epoch: Some(Decimal(u64::MAX)), round: None };
-                    drop(unless_behind(self.local.forward::<GetSnapshot>(shard, &probe, QUESTION).await)?);
+                    drop(unless_behind(self.router.forwarder.forward::<GetSnapshot>(shard, &probe).await)?);
                 }
-                (self.here(shard), async move { backend.follow_epochs(shard, from, events).await }.boxed())
+                (self.node.is_in(shard), async move { this.follow_epochs(shard, from, events).await }.boxed())
             }
             Topic::Stages => {
-                self.local.handle.events.subscribe(request.stages.unwrap_or_default(), events);
+                self.node.handle.events.subscribe(request.stages.unwrap_or_default(), events);
                 (true, std::future::pending().boxed())
             }
             Topic::Transaction => {
                 let id = request.id.ok_or_else(|| needs("`id`"))?;
                 // Its shard is not known yet, and may be this one.
-                (true, async move { backend.follow_payment(id.into(), &events).await }.boxed())
+                (true, async move { this.follow_payment(id.into(), &events).await }.boxed())
             }
             Topic::Account => {
                 let address = request.address.ok_or_else(|| needs("`address`"))?;
-                let is_here = self.takes_part(self.address(&address)?.shard(self.level()));
+                let is_here = self.node.is_replica_of(self.node.home(&address)?);
                 // Clients take a subscription that starts as a sign that the shard answers.
-                drop(unless_behind(self.get_account(schema::ByAddress { address: address.clone() }).await)?);
-                (is_here, async move { backend.follow_account(address, &events).await }.boxed())
+                drop(unless_behind(
+                    GetAccount::call(&self.router, schema::ByAddress { address: address.clone() }).await,
+                )?);
+                (is_here, async move { this.follow_account(address, &events).await }.boxed())
             }
             Topic::Object => {
                 let object = request.address.ok_or_else(|| needs("`address`"))?;
-                let is_here = self.elsewhere(&object)?.is_none();
+                let is_here = self.node.is_replica_of(self.node.home(&object)?);
                 // Unknown objects, and networks without any, are refused at once.
                 let end = schema::OperationsQuery {
                     object: object.clone(),
@@ -90,27 +130,33 @@ impl NodeBackend {
                     before: None,
                     limit: Some(1),
                 };
-                let next = request.from.unwrap_or(self.get_operations(end).await?.next);
-                (is_here, async move { backend.follow_object(object, next, &events).await }.boxed())
+                let next = request.from.unwrap_or(GetOperations::call(&self.router, end).await?.next);
+                (is_here, async move { this.follow_object(object, next, &events).await }.boxed())
             }
             Topic::Answer => {
                 let call = request.address.zip(request.method).zip(request.arguments);
                 let ((object, method), arguments) = call.ok_or_else(|| needs("`address`, `method` and `arguments`"))?;
-                let is_here = self.elsewhere(&object)?.is_none();
-                self.get_object(schema::ObjectQuery { object: object.clone() }).await?;
-                let query =
-                    Query { object: self.address(&object)?, method, arguments: arguments.0, caller: viewer::current() };
-                (is_here, backend.local.follow_answer(query, events).boxed())
+                let is_here = self.node.is_replica_of(self.node.home(&object)?);
+                GetObject::call(&self.router, schema::ObjectQuery { object: object.clone() }).await?;
+                let query = Query {
+                    object: self.node.address(&object)?,
+                    method,
+                    arguments: arguments.0,
+                    caller: context::viewer(),
+                };
+                (is_here, self.answers.clone().follow_answer(query, events).boxed())
             }
         };
         if is_fed_here {
-            self.local.check_fresh()?;
+            self.node.check_fresh()?;
         }
-        let (local, follow) = (self.local.clone(), viewer::scope(viewer::current(), follow));
+        let payer = context::payer().client().map(|client| client.paying(Budget::Subscriptions)).unwrap_or_default();
+        let context = Context { viewer: context::viewer(), payer: payer.clone(), deadline: None };
+        let this = self.clone();
         tokio::spawn(async move {
             let is_behind = tokio::select! {
-                ended = follow => ended.is_err(),
-                () = local.fell_behind.notified(), if is_fed_here => true,
+                ended = context.scope(payer.meter(follow)) => ended.is_err(),
+                () = this.fell_behind.notified(), if is_fed_here => true,
                 () = sink.closed() => false,
             };
             if is_behind {
@@ -125,20 +171,19 @@ impl NodeBackend {
     async fn follow_payment(&self, id: PaymentId, sink: &EventSink) -> Result<(), RpcError> {
         const WAY: [Stage; 5] = [Stage::Received, Stage::Certified, Stage::Final, Stage::Snapshotted, Stage::Credited];
         let (mut sent, mut is_proven, mut patience) = (0, false, LOOK);
-        let near = district(self.local.handle.node().shard).shards(self.level());
-        let mut feeds: Vec<_> = near.map(|shard| (shard, self.local.activity(shard))).collect();
+        let near = district(self.node.id().shard).shards(self.node.level());
+        let mut feeds: Vec<_> = near.map(|shard| (shard, self.router.feeds.activity(shard))).collect();
         loop {
-            let found =
-                self.look(false, || async { self.with_credit(self.find(&id, Search::EachShard).await?).await }).await;
+            let found = self.look(|| self.router.lookup.find_with_credit(id.into(), Search::EachShard)).await;
             // Until the payment is found, the shard that does not answer may be any other than its own.
             let found = if sent > 0 { unless_behind(found)? } else { found };
             if let Ok(found) = found {
-                let home = smt_api::convert::shard(&found.shard, self.level())?;
-                let payee = smt_api::convert::shard(&found.payee_shard, self.level())?;
+                let home = self.node.shard(&found.shard)?;
+                let payee = self.node.shard(&found.payee_shard)?;
                 feeds.retain(|(shard, _)| [home, payee].contains(shard));
                 for shard in [home, payee] {
                     if feeds.iter().all(|(fed, _)| *fed != shard) {
-                        feeds.push((shard, self.local.activity(shard)));
+                        feeds.push((shard, self.router.feeds.activity(shard)));
                     }
                 }
                 let event = |stage: Stage| schema::TransactionEvent {
@@ -180,20 +225,28 @@ impl NodeBackend {
         }
     }
 
-    /// Looks something up for a subscription, in its turn.
-    async fn look<F: Future>(&self, is_local: bool, work: impl FnOnce() -> F) -> F::Output {
-        let turns = if is_local { &self.local.lookups } else { &self.local.remote_lookups };
-        let _turn = turns.acquire().await;
-        self.local.counted(work()).await
+    /// Counts a look-up of a subscription, and boxes it, so that the task is small while it is idle.
+    fn look<F: Future>(&self, lookup: impl FnOnce() -> F) -> std::pin::Pin<Box<F>> {
+        self.lookups.fetch_add(1, Ordering::Relaxed);
+        Box::pin(lookup())
+    }
+
+    /// Sends the headers of a shard until the subscription or the replica ends. `from`: the first wanted epoch.
+    async fn follow_epochs(&self, shard: ShardAddress, from: Option<u64>, sink: EventSink) -> Result<(), RpcError> {
+        if !self.node.is_in(shard) {
+            return epochs::follow_elsewhere(&self.router, shard, from, sink).await;
+        }
+        epochs::follow(&self.node, from, sink).await;
+        Ok(())
     }
 
     /// Sends an account whenever its balance or next seq has changed.
     async fn follow_account(&self, address: AddressText, sink: &EventSink) -> Result<(), RpcError> {
-        let shard = self.address(&address)?.shard(self.level());
-        let (mut sent, mut feed) = (None, self.local.activity(shard));
+        let shard = self.node.home(&address)?;
+        let (mut sent, mut feed) = (None, self.router.feeds.activity(shard));
         loop {
             let params = schema::ByAddress { address: address.clone() };
-            let found = unless_behind(self.look(self.takes_part(shard), || self.get_account(params)).await)?;
+            let found = unless_behind(self.look(|| GetAccount::call(&self.router, params)).await)?;
             let is_settled = !found.as_ref().is_err_and(|error| error.retryable);
             if let Ok(account) = found
                 && sent != Some((account.balance, account.next_seq))
@@ -222,11 +275,11 @@ impl NodeBackend {
         mut next: Decimal<u64>,
         sink: &EventSink,
     ) -> Result<(), RpcError> {
-        let address = self.address(&object)?;
+        let address = self.node.address(&object)?;
         let reads = ReadSet::operations_of(&address);
         loop {
             let query = schema::OperationsQuery { object: object.clone(), from: Some(next), before: None, limit: None };
-            match unless_behind(self.local.counted(self.get_operations(query)).await)? {
+            match unless_behind(self.look(|| GetOperations::call(&self.router, query)).await)? {
                 Ok(page) => {
                     for operation in page.operations {
                         if !sink.send_in_turn(Event::Operation(Box::new(operation))).await {
@@ -236,7 +289,8 @@ impl NodeBackend {
                     if std::mem::replace(&mut next, page.next) != page.next {
                         continue;
                     }
-                    let waiter = self.local.await_change(&address, position_of(next.0).0.saturating_sub(1), &reads);
+                    let waiter =
+                        self.router.feeds.await_change(&address, position_of(next.0).0.saturating_sub(1), &reads);
                     tokio::time::sleep(SCAN).await;
                     // The entries in between need no search, and may be deleted by now.
                     next.0 = next.0.max(ordinal(waiter.changed().await?.saturating_add(1), 0));

@@ -16,7 +16,7 @@ use smt_replica::disk_space::free_bytes;
 use smt_replica::first_start;
 use smt_replica::peers::{About, NetworkView, PeerBook, Records};
 use smt_replica::start::{self, Opened, StartError, StartReplica};
-use smt_server::faucet::Faucet;
+use smt_server::faucet::{Faucet, Purse};
 use smt_server::http::server::{self, BindError, Listener};
 use smt_server::member::{Front, Member, MemberError, params};
 use smt_store::{Store, StoreContext};
@@ -265,7 +265,7 @@ impl DevNetwork {
     }
 
     async fn launch(&mut self, node: NodeId, opened: Opened, listener: Listener) -> Result<(), DevError> {
-        let faucet = Faucet::development(self.shape.faucet(node).key, self.genesis());
+        let faucet = Faucet::Paying(Box::new(Purse::development(self.shape.faucet(node).key, self.genesis())));
         let (front, secrets) = (Front { listener, config: self.rpc.clone(), faucet }, opened.secrets().clone());
         let member = Member::start(opened, self.view.clone(), front, self.retention).await?;
         let listen = member.replica().swarm().listen_addr().clone();

@@ -26,7 +26,7 @@ use smt_consensus::topology::{adjacent, district};
 use smt_consensus::{Network, Roster};
 use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use smt_replica::seat::Approvals;
-use smt_server::faucet::{Faucet, Limited};
+use smt_server::faucet::{Faucet, Purse};
 use smt_server::http::server;
 use smt_store::{Store, StoreContext, StoreError};
 use smt_types::Genesis;
@@ -470,9 +470,9 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     }
     let faucet = match (faucet_key, faucet) {
         (Some(key), _) => {
-            Faucet::Limited(Box::new(Limited::open(key, faucet::allowance(settings, &view.genesis.limits), &state)?))
+            Faucet::Paying(Box::new(Purse::open(key, faucet::allowance(settings, &view.genesis.limits), &state)?))
         }
-        (None, Some(key)) => Faucet::development(key, &view.genesis),
+        (None, Some(key)) => Faucet::Paying(Box::new(Purse::development(key, &view.genesis))),
         (None, None) => Faucet::None { url: settings.faucet_url.clone() },
     };
     // We hold the store's lock, so no other running node's token is replaced.

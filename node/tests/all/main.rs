@@ -46,6 +46,7 @@ mod network_bank;
 mod network_bulk;
 mod network_clocks;
 mod network_faults;
+mod network_forwarding;
 mod network_hierarchy;
 mod network_join;
 mod network_large;

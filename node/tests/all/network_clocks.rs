@@ -47,11 +47,13 @@ fn forwarded_payments_pass_over_a_replica_whose_clock_is_wrong() {
     network.wait_meshed();
     let net = network.net();
     let (payer, payee) = (net.person(wrong.shard, 0), net.person(wrong.shard, 1));
+    let (_follower, following) = network.follower(&home, wrong.shard, |_| {});
     fs::write(&switch, "").unwrap();
     network.running[&wrong].process.wait_error("so the replica signs nothing");
     for seq in 0..3 {
         pay(&net, forwarder, payer, seq, payee);
     }
+    following.pay(&net.sign(payer, 3, payee, 5), WaitFor::Final);
 }
 
 #[test]

@@ -143,10 +143,14 @@ fn telling_topics(mut socket: Socket) -> BTreeSet<String> {
 fn peer_requests(known: &Value, owner: Address, shard: ShardAddress, epoch: Epoch) -> Vec<(&'static str, Bytes)> {
     let read = json!({ "object": known["object"], "method": MESSAGES, "arguments": known["arguments"] });
     let internal = forwarded::FOR_FOLLOWERS.into_iter().chain([forwarded::RECEIPTS]).map(|name| match name {
-        forwarded::CHANGES => (name, json!({ "known": 0, "waits": false })),
+        forwarded::CHANGES => (name, json!(0)),
         _ => (name, read.clone()),
     });
-    let forward = |(name, params)| (name, forwarded::encode::<Value>(name, &params, Some(owner), false).unwrap());
+    let forward = |(name, params): (&'static str, Value)| {
+        let params = params.to_string().into_bytes();
+        let call = forwarded::Call { id: 0, method: name.to_owned(), params, timeout_ms: 0, viewer: Some(owner) };
+        (name, forwarded::encode_request(vec![call]))
+    };
     let (position, _) = smt_types::log::position_of(known["ordinal"].as_str().unwrap().parse().unwrap());
     let terms = (0..=epoch.0).map(|term| ("log", sync::Ask::Follow(Ask::Log(Epoch(term), position))));
     let state = [

@@ -455,6 +455,7 @@ pub(super) fn keep_applied(cx: &mut Cx<'_>, applied: &Applied) -> bool {
     let is_new = known.is_none_or(|known| extends(applied, &known));
     if is_new {
         cx.write(archive::put(Column::Applied, archive::applied_key(&applied.header, applied.replica), applied));
+        cx.event(Event::LateRecord);
     }
     is_new
 }

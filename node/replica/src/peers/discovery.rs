@@ -22,7 +22,6 @@ use super::record::{RECORD_BYTES_MAX, RecordError};
 use super::records::{PAGE_MAX, Records};
 use super::schedule::Schedule;
 use super::{Contact, NetworkView, SignedRecord, handshake};
-use crate::peers::forwarded::{self, ADDRESSES};
 use serde::{Deserialize, Serialize};
 use smt_consensus::topology::district;
 use smt_gossip::{HandshakeError, Multiaddr, PeerAddr, PeerId, SwarmHandle};
@@ -345,9 +344,9 @@ pub(super) async fn fetch(
 }
 
 async fn ask(swarm: &SwarmHandle, peer: PeerId, ask: &Ask) -> Result<Vec<String>, String> {
-    let body = forwarded::encode(ADDRESSES, ask, None, false).map_err(|error| error.to_string())?;
+    let body = serde_json::to_vec(ask).map_err(|error| error.to_string())?.into();
     let answer = swarm.request(peer, body, PATIENCE).await.map_err(|error| error.to_string())?;
-    let records: Vec<String> = forwarded::decode(&answer).map_err(|error| error.to_string())?;
+    let records: Vec<String> = serde_json::from_slice(&answer).map_err(|error| error.to_string())?;
     if records.len() > PAGE_MAX { Err(format!("a page of {} records", records.len())) } else { Ok(records) }
 }
 

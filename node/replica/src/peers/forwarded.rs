@@ -1,54 +1,134 @@
-//! The format of calls that replicas forward to each other as JSON over libp2p: RPC methods, and the internal calls below.
+//! The format of the calls that nodes forward to replicas: methods of the JSON-RPC interface, and the internal calls below.
+//!
+//! A request carries any number of new [`Call`]s. Its response carries the [`Answer`]s that are ready, which may belong to calls of earlier
+//! requests. So a call that waits occupies no request. A replica holds one request of each node open until it has an answer to send, and
+//! releases it as soon as the next one arrives. BOSH (XEP-0124) runs a two-way stream over HTTP in the same way.
 
+use borsh::{BorshDeserialize, BorshSerialize};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use serde_json::value::{RawValue, to_raw_value};
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::wire::{Hex32, HexBytes};
-use smt_gossip::Bytes;
-use smt_types::Address;
+use smt_api::memory::CALL_BYTES;
+use smt_api::schema::WaitFor;
+use smt_api::wire::HexBytes;
+use smt_gossip::{Bytes, REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX};
+use smt_types::{Address, Bounded, Canonical as _, SignedPayment};
+use std::time::Duration;
 
-/// A page of address records.
-pub const ADDRESSES: &str = "addresses";
-/// Has this payment been credited?
+/// Submits payments. Its parameters are a [`Submit`] in canonical bytes, and its reply is that of `smt_submitTransactions`.
+pub const SUBMIT: &str = "submit";
+/// Submits an operation. Its parameters are the operation's bytes, and its reply is that of `smt_submitOperation`.
+pub const OPERATE: &str = "operate";
+/// Returns the epoch in which a payment was credited, or null.
 pub const CREDITED: &str = "credited";
-/// Wait until these payments are credited ([`WaitCredited`]); the epochs, in order, null for what was not in time.
+/// Waits until some payments are credited. Returns their epochs in order, with null for those that are late.
 pub const WAIT_CREDITED: &str = "wait_credited";
-/// The roots of a triangle's proofs that the replica has, each with its rounds.
+/// Returns the roots of a triangle's proofs that the replica has, each with its rounds.
 pub const PROVEN: &str = "proven";
-/// Receipts, from this replica's own records only; null where it has none.
+/// Returns receipts from the replica's own records, with null where it has none.
 pub const RECEIPTS: &str = "receipts";
-/// Like `smt_readObject`, but also returns what the getter has read ([`Evaluation`]).
+/// Runs a getter like `smt_readObject`, but also returns what the getter has read ([`Evaluation`]).
 pub const EVALUATE: &str = "evaluate";
-/// The keys that have changed [`Since`] a position of the log ([`Changes`]).
+/// Waits for entries after a position of the log, and returns the keys that they have changed ([`Changes`]).
 pub const CHANGES: &str = "changes";
-/// The replica's counters of activity, [`Since`] those that the asker knows.
+/// Waits until the replica's counters of activity differ from those that the caller knows, and returns them.
 pub const ACTIVITY: &str = "activity";
-/// The part of `smt_getActivity` that only this replica knows: the payments that were submitted to it, and their times.
+/// Returns the part of `smt_getActivity` that only this replica knows: the payments that were submitted to it, and their times.
 pub const TIMED: &str = "timed";
-/// The time to `final` of a payment that was submitted to this replica, or null.
+/// Returns the time to `final` of a payment that was submitted to this replica, or null.
 pub const TIME_TO_FINAL: &str = "time_to_final";
 
-/// Those of the questions above that followers may ask.
-pub const FOR_FOLLOWERS: [&str; 7] = [ACTIVITY, ADDRESSES, CHANGES, CREDITED, EVALUATE, PROVEN, WAIT_CREDITED];
+/// The internal calls that followers may make.
+pub const FOR_FOLLOWERS: [&str; 8] = [ACTIVITY, CHANGES, CREDITED, EVALUATE, OPERATE, PROVEN, SUBMIT, WAIT_CREDITED];
 
-/// Parameters of [`WAIT_CREDITED`].
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct WaitCredited {
-    /// The payments to wait for.
-    pub ids: Vec<Hex32>,
-    /// The longest wait.
+/// Most calls in a request.
+pub const CALLS_MAX: usize = 512;
+
+/// Longest time for which a replica holds a request open. The empty response after it shows that the replica is alive.
+pub const HOLD: Duration = Duration::from_secs(2);
+
+/// First byte of a request. Other requests between nodes begin with marks of their own, or are JSON.
+const MARK: u8 = 3;
+
+/// A forwarded call.
+#[derive(Debug, BorshSerialize, BorshDeserialize)]
+pub struct Call {
+    /// The caller's number for the call, which its answer repeats.
+    pub id: u64,
+    /// Name of the method.
+    pub method: String,
+    /// Its parameters, in JSON unless the method says otherwise.
+    pub params: Vec<u8>,
+    /// The time that is left until the client's deadline.
     pub timeout_ms: u32,
+    /// The key that has logged in at the calling node. That is the node's word, but any node that may call could also fetch the whole state.
+    pub viewer: Option<Address>,
 }
 
-/// Parameters of [`CHANGES`] and [`ACTIVITY`].
-#[derive(Debug, Serialize, Deserialize)]
-pub struct Since<T> {
-    /// What the asker knows.
-    pub known: T,
-    /// Whether to wait a while for something newer.
-    pub waits: bool,
+impl Call {
+    /// The memory that a replica needs for the call until it has answered, about. Both sides count this much.
+    #[must_use]
+    pub fn held_bytes(&self) -> usize {
+        self.params.len().saturating_mul(2).saturating_add(CALL_BYTES)
+    }
 }
+
+/// The answer to a [`Call`].
+#[derive(Debug, BorshSerialize, BorshDeserialize)]
+pub struct Answer {
+    /// The id of the call.
+    pub id: u64,
+    /// A `Result` with the reply or an [`RpcError`], in JSON.
+    pub outcome: Vec<u8>,
+    /// Whether the replica is behind its shard. Its answer may then be true and still old.
+    pub is_behind: bool,
+    /// The CPU time that the call has taken, for which the calling node charges its client.
+    pub spent_us: u32,
+}
+
+impl Answer {
+    /// The reply or the error.
+    pub fn decode<R: DeserializeOwned>(&self) -> Result<R, RpcError> {
+        let malformed = |error| RpcError::new(ErrorKind::Internal, format!("malformed answer of a replica: {error}"));
+        serde_json::from_slice(&self.outcome).map_err(malformed)?
+    }
+
+    /// The error, if the call has failed. A reply is not decoded.
+    #[must_use]
+    pub fn error(&self) -> Option<RpcError> {
+        self.outcome.starts_with(br#"{"Err""#).then(|| self.decode::<()>().err())?
+    }
+}
+
+/// Encodes a request with at most [`CALLS_MAX`] calls. One without calls only collects answers.
+#[must_use]
+pub fn encode_request(calls: Vec<Call>) -> Bytes {
+    (MARK, calls).to_bytes().into()
+}
+
+/// Decodes a request; `None` if it is malformed or of another kind.
+#[must_use]
+pub fn decode_request(request: &[u8]) -> Option<Bounded<Call, CALLS_MAX>> {
+    Bounded::from_bytes(request.strip_prefix(&[MARK])?, REQUEST_BYTES_MAX).ok()
+}
+
+/// Decodes a response, which is a list of answers in canonical bytes.
+#[must_use]
+pub fn decode_response(response: &[u8]) -> Option<Vec<Answer>> {
+    Vec::from_bytes(response, RESPONSE_BYTES_MAX).ok()
+}
+
+/// Parameters of [`SUBMIT`].
+#[derive(Debug, BorshSerialize, BorshDeserialize)]
+pub struct Submit {
+    /// The stage to wait for.
+    pub wait: WaitFor,
+    /// The signed payments.
+    pub payments: Bounded<SignedPayment, PAYMENTS_MAX>,
+}
+
+/// Most payments in a [`Submit`]. They fit into a follower's request, and their receipts into a response.
+pub const PAYMENTS_MAX: usize = 256;
 
 /// Answer to [`CHANGES`].
 #[derive(Debug, Serialize, Deserialize)]
@@ -70,60 +150,4 @@ pub struct Evaluation {
     pub reads: Vec<(HexBytes, HexBytes)>,
     /// Whether it has asked who calls.
     pub has_read_caller: bool,
-}
-
-/// A forwarded call.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Call {
-    /// Name of the method.
-    pub method: String,
-    /// Its parameters.
-    pub params: Box<RawValue>,
-    /// Whether a replica that is behind should refuse, whatever the method is, because the asker has others to turn to.
-    pub only_if_fresh: bool,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    viewer: Option<Hex32>,
-}
-
-impl Call {
-    /// Who has logged in at the asking node. That is its word, but any node that may ask could also fetch the whole state.
-    #[must_use]
-    pub fn viewer(&self) -> Option<Address> {
-        self.viewer.map(|address| Address(address.0))
-    }
-}
-
-/// Its answer.
-#[derive(Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Answer {
-    /// The method has succeeded.
-    Result(Box<RawValue>),
-    /// It has failed.
-    Error(RpcError),
-}
-
-/// Encodes a call.
-pub fn encode<P: Serialize>(
-    method: &str,
-    params: &P,
-    viewer: Option<Address>,
-    only_if_fresh: bool,
-) -> Result<Bytes, RpcError> {
-    let strange = |error: serde_json::Error| RpcError::new(ErrorKind::Internal, format!("encoding a call: {error}"));
-    let viewer = viewer.map(|address| Hex32(address.0));
-    let call =
-        Call { method: method.to_owned(), params: to_raw_value(params).map_err(strange)?, only_if_fresh, viewer };
-    Ok(Bytes::from(serde_json::to_vec(&call).map_err(strange)?))
-}
-
-/// Decodes an answer.
-pub fn decode<R: DeserializeOwned>(answer: &[u8]) -> Result<R, RpcError> {
-    let strange =
-        |error: serde_json::Error| RpcError::new(ErrorKind::Internal, format!("strange answer of a replica: {error}"));
-    match serde_json::from_slice::<Answer>(answer).map_err(strange)? {
-        Answer::Result(value) => serde_json::from_str(value.get()).map_err(strange),
-        Answer::Error(error) => Err(error),
-    }
 }

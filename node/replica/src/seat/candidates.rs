@@ -13,7 +13,7 @@ use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{Canonical as _, Digest, Epoch, PublicKey, Signature, Signer};
 
-/// First byte of the request. Other requests begin with [`crate::sync::wire::MARK`] or are JSON.
+/// First byte of the request. Other requests begin with marks of their own, or are JSON.
 const MARK: u8 = 2;
 
 /// Longest request, bytes.

@@ -1,13 +1,16 @@
 //! The faucet's book: what each client has got today, and the payments that are not in a cut yet.
 
 use super::Allowance;
+use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::wire::{Hex32, HexBytes};
+use smt_base::host::{client_networks, network_name};
 use smt_base::output::duration;
+use smt_genesis::shape::FAUCET_MAX;
 use smt_types::{Address, Amount, Canonical as _, Seq, SignedPayment};
 use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::IpAddr;
 use std::time::Duration;
 
 /// Only later versions of the book's file have the field `version`.
@@ -21,8 +24,11 @@ pub(super) const CLIENT_PAYMENTS_MAX: u32 = 20;
 /// Clients in a day. This bounds the file, which is rewritten for each payment.
 pub(super) const CLIENTS_MAX: usize = 10_000;
 
-/// Payments that are not in a cut yet. They fit into one request of a follower.
+/// Payments that are not in a cut yet.
 pub(super) const PENDING_MAX: usize = 64;
+
+/// The same on a development network, where a test may fund many accounts at once. A replica holds so many payments of one payer.
+const DEVELOPMENT_PENDING_MAX: usize = 1_024;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -98,8 +104,22 @@ impl Book {
         }
         self.check_funds(funds, wish.amount)?;
         self.check_day(allowance, wish)?;
-        if self.pending.len() >= PENDING_MAX {
-            let text = format!("{PENDING_MAX} payments of the faucet are under way; try again in a few seconds");
+        self.check_pending(PENDING_MAX)
+    }
+
+    /// Whether a development faucet may pay.
+    pub(super) fn check_without_limits(&self, funds: Funds, amount: Amount) -> Result<(), RpcError> {
+        if amount.0 > FAUCET_MAX {
+            let text = format!("the faucet pays at most {FAUCET_MAX} at a time");
+            return Err(RpcError::new(ErrorKind::FaucetLimit, text).with("max", FAUCET_MAX).retryable(false));
+        }
+        self.check_funds(funds, amount)?;
+        self.check_pending(DEVELOPMENT_PENDING_MAX)
+    }
+
+    fn check_pending(&self, max: usize) -> Result<(), RpcError> {
+        if self.pending.len() >= max {
+            let text = format!("{max} payments of the faucet are under way; try again in a few seconds");
             return Err(RpcError::new(ErrorKind::Overloaded, text));
         }
         Ok(())
@@ -121,13 +141,17 @@ impl Book {
             // No single amount exceeds a day's limits.
             return Ok(());
         }
-        let own = self.clients.get(&group(client));
-        let taken = own.copied().unwrap_or_default();
-        let own_left = match taken.payments < CLIENT_PAYMENTS_MAX {
-            true => allowance.client_daily.saturating_sub(taken.amount),
-            false => 0,
+        // The tightest of the client's networks counts.
+        let usage = client_networks(client).map(|(network, multiple)| {
+            let (taken, max) = (self.taken_in(network), allowance.client_daily.saturating_mul(multiple.into()));
+            let payments_max = CLIENT_PAYMENTS_MAX.saturating_mul(multiple);
+            let left = if taken.payments < payments_max { max.saturating_sub(taken.amount) } else { 0 };
+            (left, network, taken, max, payments_max)
+        });
+        let Some((own_left, network, taken, max, payments_max)) = usage.min_by_key(|(left, ..)| *left) else {
+            return Ok(());
         };
-        let all_left = match own.is_some() || self.clients.len() < CLIENTS_MAX {
+        let all_left = match self.clients.contains_key(&key(client)) || self.clients.len() < CLIENTS_MAX {
             true => self.clients.values().fold(allowance.daily, |left, taken| left.saturating_sub(taken.amount)),
             false => 0,
         };
@@ -136,10 +160,8 @@ impl Book {
             return Ok(());
         }
         let why = if amount.0 > own_left {
-            format!(
-                "the faucet pays a client at most {} a day, in at most {CLIENT_PAYMENTS_MAX} payments, and {client} has had {} in {}",
-                allowance.client_daily, taken.amount, taken.payments
-            )
+            let (name, Taken { amount, payments }) = (network_name(network), taken);
+            format!("{name} has had {amount} in {payments} payments, and gets at most {max} in {payments_max} a day")
         } else {
             "the faucet has reached today's limit for all clients together".to_owned()
         };
@@ -149,24 +171,36 @@ impl Book {
         Err(RpcError::new(ErrorKind::FaucetLimit, text).with("left", left).with("retry_after_ms", wait.as_millis()))
     }
 
-    /// Counts a payment that [`Book::check`] has allowed, and that has the next seq.
-    pub(super) fn enter(&mut self, wish: Wish, signed: &SignedPayment) {
+    /// What the clients of a network have got today.
+    fn taken_in(&self, network: IpNet) -> Taken {
+        let clients = self.clients.range(network.network()..=network.broadcast());
+        clients.fold(Taken::default(), |sum, (_, taken)| Taken {
+            amount: sum.amount.saturating_add(taken.amount),
+            payments: sum.payments.saturating_add(taken.payments),
+        })
+    }
+
+    /// Counts a payment that [`Book::check`] has allowed.
+    pub(super) fn count(&mut self, wish: Wish) {
         let today = wish.time_us / DAY_US;
         if today > self.day {
             (self.day, self.clients) = (today, BTreeMap::new());
         }
-        let taken = self.clients.entry(group(wish.client)).or_default();
+        let taken = self.clients.entry(key(wish.client)).or_default();
         taken.amount = taken.amount.saturating_add(wish.amount.0);
         taken.payments = taken.payments.saturating_add(1);
-        self.pending.push(Pending { seq: self.next_seq, amount: wish.amount.0, payment: HexBytes(signed.to_bytes()) });
+    }
+
+    /// Keeps the payment with the next seq until that seq is used.
+    pub(super) fn add_pending(&mut self, signed: SignedPayment) -> SignedPayment {
+        let (amount, payment) = (signed.payment.amount.0, HexBytes(signed.to_bytes()));
+        self.pending.push(Pending { seq: self.next_seq, amount, payment });
         self.next_seq = self.next_seq.saturating_add(1);
+        signed
     }
 }
 
-/// What counts as one client: an IPv4 address, or the /48 of an IPv6 address, because anybody can get that many for free.
-fn group(client: IpAddr) -> IpAddr {
-    match client.to_canonical() {
-        IpAddr::V6(address) => IpAddr::V6(Ipv6Addr::from_bits(address.to_bits() & (u128::MAX << 80))),
-        ipv4 => ipv4,
-    }
+/// A client's key in the book: the first address of its narrowest network.
+fn key(client: IpAddr) -> IpAddr {
+    client_networks(client).next().map_or(client, |(network, _)| network.network())
 }

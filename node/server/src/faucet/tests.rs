@@ -11,12 +11,12 @@ const ALLOWANCE: Allowance = Allowance { amount: 10, client_daily: 100, daily: 2
 struct Bench {
     dir: TempDir,
     genesis: Genesis,
-    faucet: Limited,
+    faucet: Purse,
     cut: Cut,
 }
 
-fn open(seed: u8, dir: &TempDir) -> Result<Limited, OpenError> {
-    Limited::open(SecretKey::from_seed([seed; 32]), ALLOWANCE, dir.path())
+fn open(seed: u8, dir: &TempDir) -> Result<Purse, OpenError> {
+    Purse::open(SecretKey::from_seed([seed; 32]), ALLOWANCE, dir.path())
 }
 
 impl Bench {
@@ -72,8 +72,9 @@ fn many_addresses_and_many_small_payments_are_bounded() {
     assert!(!bench.refuses("192.0.2.1", 101, ErrorKind::FaucetLimit, "at most 100 a day").retryable);
     bench.refuses("192.0.2.1", 0, ErrorKind::AmountZero, "");
     bench.ask("2001:db8:1:1::1", 100).unwrap();
-    bench.refuses("2001:db8:1:2::2", 1, ErrorKind::FaucetLimit, "has had 100");
-    bench.ask("2001:db8:2::1", 100).unwrap();
+    bench.refuses("2001:db8:1:1::2", 1, ErrorKind::FaucetLimit, "2001:db8:1:1::/64 has had 100");
+    bench.ask("2001:db8:1:2::1", 100).unwrap();
+    bench.refuses("2001:db8:1:3::1", 1, ErrorKind::FaucetLimit, "2001:db8:1::/56 has had 200");
     for _ in 0..CLIENT_PAYMENTS_MAX {
         bench.ask("192.0.2.1", 1).unwrap();
     }
@@ -88,9 +89,13 @@ fn the_book_is_bounded() {
     let funds = Funds { balance: Amount(u64::MAX), fee: Amount(0) };
     let wish = |n: usize| Wish { client: IpAddr::V4((n as u32).into()), amount: Amount(1), time_us: bench.cut.time_us };
     let signed = smt_api::example::signed_payment();
-    (0..PENDING_MAX).for_each(|n| book.enter(wish(n), &signed));
+    let enter = |book: &mut Book, n| {
+        book.count(wish(n));
+        book.add_pending(signed.clone());
+    };
+    (0..PENDING_MAX).for_each(|n| enter(&mut book, n));
     assert_eq!(book.check(&allowance, funds, wish(0)).unwrap_err().kind, ErrorKind::Overloaded);
-    (PENDING_MAX..CLIENTS_MAX).for_each(|n| book.enter(wish(n), &signed));
+    (PENDING_MAX..CLIENTS_MAX).for_each(|n| enter(&mut book, n));
     book.settle(book.next_seq());
     assert_eq!(book.check(&allowance, funds, wish(CLIENTS_MAX)).unwrap_err().kind, ErrorKind::FaucetLimit);
     assert_eq!(book.check(&allowance, funds, wish(0)), Ok(()));

@@ -25,9 +25,7 @@ pub(crate) struct Witnesses<T> {
 }
 
 impl<T> Witnesses<T> {
-    /// For a committee of `size` replicas.
-    pub(crate) fn new(enough: Enough, size: usize, quorum: usize) -> Witnesses<T> {
-        let one_honest = size.saturating_sub(quorum).saturating_add(1);
+    pub(super) fn new(enough: Enough, one_honest: usize) -> Witnesses<T> {
         Witnesses { enough, one_honest, valid: Vec::new(), errors: Vec::new() }
     }
 
@@ -70,7 +68,7 @@ mod tests {
 
     /// The index of the last answer that a triad's witnesses need, and their result.
     fn weigh(enough: Enough, answers: &[Answer]) -> (Option<usize>, Result<u8, ErrorKind>) {
-        let mut witnesses = Witnesses::new(enough, 3, 2);
+        let mut witnesses = Witnesses::new(enough, 2);
         let last = answers.iter().position(|answer| witnesses.add(answer.map_err(|kind| RpcError::new(kind, ""))));
         (last, witnesses.best(|epoch| *epoch).map_err(|error| error.kind))
     }
@@ -99,7 +97,7 @@ mod tests {
 
     #[test]
     fn two_liars_of_nine_are_not_enough() {
-        let mut witnesses = Witnesses::new(Enough::OneHonest, 9, 7);
+        let mut witnesses = Witnesses::new(Enough::OneHonest, 3);
         assert_eq!([1, 1, 7].map(|epoch| witnesses.add(Ok(Some(epoch)))), [false, false, true]);
     }
 }

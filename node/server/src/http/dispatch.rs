@@ -1,27 +1,25 @@
 //! Processes a request from its bytes to the bytes of the reply.
 
-use super::caller::Client;
 use super::login;
-use super::rate::RateLimit;
 use super::request::{self, Call, Request};
-use super::subscriptions::{Pool, SHORT, Start, Subscriptions};
+use super::subscriptions::{Start, Subscriptions};
 use super::wills::Wills;
-use crate::{getters, viewer};
+use crate::clients::{Budget, Client, Clients};
+use crate::context::{Context, after};
 use futures::FutureExt;
 use futures::future::{BoxFuture, join_all};
 use serde::Serialize;
-use serde::de::DeserializeOwned;
+use serde_json::json;
 use serde_json::value::RawValue;
-use serde_json::{Value, json};
 use smt_api::EventSink;
 use smt_api::backend::{Backend, Health, Realm};
-use smt_api::check::{self, Check};
+use smt_api::check::decode;
 use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::memory::{Charge, Share};
+use smt_api::memory::{CALL_BYTES, Charge};
 use smt_api::methods::{
-    self, CallSubscribe, CallUnsubscribe, Discover, GetChallenge, MethodDef, MethodRow, Permission, SetLogLevel,
-    SetWill,
+    self, CallFaucet, CallSubscribe, CallUnsubscribe, Discover, GetChallenge, MethodDef, MethodRow, Permission,
+    SetLogLevel, SetWill,
 };
 use smt_api::schema::{self, Subscribe};
 use smt_api::traffic::{Traffic, TrafficSample};
@@ -33,13 +31,10 @@ use std::net::IpAddr;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::sync::atomic::AtomicUsize;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Maximum length of an id in bytes.
 const ID_BYTES_MAX: usize = 256;
-
-/// A getter or a replay costs a unit of the rate limit for so many microseconds that it runs: about what a query takes.
-const UNIT_US: u128 = 50;
 
 /// How long the wills of a connection are retried, and the pause between two tries.
 const WILL_PATIENCE: Duration = Duration::from_secs(10);
@@ -64,7 +59,7 @@ struct Erased<B>(Arc<B>);
 macro_rules! handler {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
               $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }
@@ -108,9 +103,7 @@ for_each_method!(handler);
 #[derive(Clone, Copy)]
 pub(crate) struct Caller<'a> {
     /// The client.
-    pub(crate) client: Client,
-    /// The memory account of its connection.
-    pub(crate) memory: &'a Share,
+    pub(crate) client: &'a Client,
     /// The connection's subscriptions, if it is a WebSocket.
     pub(crate) subscriptions: Option<&'a Subscriptions>,
     /// Its wills, likewise.
@@ -124,7 +117,7 @@ pub(crate) struct Caller<'a> {
 /// A reply's text with the memory held for it.
 pub(crate) struct Reply {
     pub(crate) text: String,
-    /// Empty for texts as short as an error, which are always sent.
+    /// Empty for an error that refuses a whole request. That is short, and a connection has few requests at a time.
     pub(crate) charges: Vec<Charge>,
 }
 
@@ -157,8 +150,8 @@ type Done = (String, Option<Start>);
 struct Begun<'a> {
     /// The id as written; none for a notification.
     id: Option<String>,
-    /// Length of its parameters in the request.
-    bytes: usize,
+    /// `None` if it names no method.
+    row: Option<&'static MethodRow>,
     work: Result<Work<'a, Done>, RpcError>,
 }
 
@@ -166,8 +159,7 @@ struct Begun<'a> {
 pub(crate) struct Dispatcher {
     handler: Box<dyn Handler>,
     pub(crate) config: RpcConfig,
-    rate: RateLimit,
-    subscriptions: Pool,
+    pub(crate) clients: Arc<Clients>,
     traffic: Traffic,
     /// Open calls of all WebSockets.
     pub(crate) socket_calls: AtomicUsize,
@@ -175,42 +167,56 @@ pub(crate) struct Dispatcher {
 
 impl Dispatcher {
     pub(crate) fn new<B: Backend>(backend: Arc<B>, config: RpcConfig) -> Dispatcher {
-        let (rate, traffic) = (RateLimit::new(&config), Traffic::default());
-        let subscriptions = Pool::new(config.subscriptions_max);
-        Dispatcher { handler: Box::new(Erased(backend)), rate, subscriptions, traffic, config, socket_calls: 0.into() }
+        let (clients, traffic) = (Clients::new(&config), Traffic::default());
+        Dispatcher { handler: Box::new(Erased(backend)), clients, traffic, config, socket_calls: 0.into() }
     }
 
     pub(crate) fn health(&self) -> Health {
         self.handler.health()
     }
 
-    /// All values for `/metrics`. `connections`: number of open ones. `held`: bytes held for clients.
-    pub(crate) async fn metrics(&self, connections: usize, held: usize) -> String {
-        let traffic = TrafficSample { connections, held, calls: self.traffic.calls(), errors: self.traffic.errors() };
-        self.handler.metrics(traffic).await
+    /// All values for `/metrics`, with the number of open connections.
+    pub(crate) async fn metrics(&self, connections: usize) -> String {
+        let (held, charged) = (self.clients.memory.used(), self.clients.charged());
+        let (calls, errors) = (self.traffic.calls(), self.traffic.errors());
+        self.handler.metrics(TrafficSample { connections, held, charged, calls, errors }).await
     }
 
     /// Answers an HTTP body or a WebSocket message, for which `charge` holds memory. Never fails and never panics:
     /// errors are in the reply.
     pub(crate) async fn process(&self, body: Vec<u8>, mut charge: Charge, caller: Caller<'_>) -> Answer {
         let (calls, is_batch) = match self.parse(&body, caller) {
-            Ok(Request::One(call)) => (vec![self.begin(call, caller)], false),
-            // Start calls in order, so that payments of one payer stay in seq order.
-            Ok(Request::Many { calls, .. }) => (calls.into_iter().map(|call| self.begin(call, caller)).collect(), true),
-            Err(error) => {
-                self.traffic.failed(error.kind);
-                return Answer::failed(&error);
-            }
+            Ok(Request::One(call)) => (vec![call], false),
+            Ok(Request::Many { calls, .. }) => (calls, true),
+            Err(error) => return self.refuse(None, &error),
         };
-        // Calls may wait for a minute: free the request before.
+        let mut for_calls = match caller.client.memory.take(calls.len().saturating_mul(CALL_BYTES)) {
+            Ok(charge) => charge,
+            Err(error) => return self.refuse(calls.iter().flatten().next().filter(|_| !is_batch), &error),
+        };
+        // Calls may wait for a minute, so the request is freed before. Their decoded parameters take about as much as their text.
+        charge.shrink(calls.iter().flatten().filter_map(|call| call.params).map(|params| params.get().len()).sum());
+        // Calls start in order, so that payments of one payer stay in seq order.
+        let calls: Vec<Begun<'_>> = calls.into_iter().map(|call| self.begin(call, caller)).collect();
         drop(body);
-        charge.shrink(calls.iter().map(|call| call.bytes).sum());
-        if is_batch { self.batch(calls, caller).await } else { self.single(calls, caller).await }
+        let mut answer = if is_batch { self.batch(calls, caller).await } else { self.single(calls, caller).await };
+        if let Some(reply) = &mut answer.reply {
+            for_calls.shrink(reply.text.len());
+            reply.charges.push(for_calls);
+        }
+        answer
+    }
+
+    /// Refuses a whole request. If it is a single call, the error has its id.
+    fn refuse(&self, call: Option<&Call<'_>>, error: &RpcError) -> Answer {
+        self.traffic.failed(error.kind);
+        let id = call.and_then(|call| call.id).map(RawValue::get).filter(|id| id_allowed(id));
+        Answer { reply: Some(short(envelope(id.unwrap_or("null"), Err(error.clone())))), starts: Vec::new() }
     }
 
     /// Decodes a request. Errors before the first call cost as much as one call.
     fn parse<'a>(&self, body: &'a [u8], caller: Caller<'_>) -> Result<Request<'a>, RpcError> {
-        let free = |error: RpcError| self.pay(caller.client, 1).err().unwrap_or(error);
+        let free = |error: RpcError| caller.client.pay(1).err().unwrap_or(error);
         let max = self.config.request_bytes_max;
         if body.len() > max {
             return Err(free(body_too_large(body.len(), max)));
@@ -260,6 +266,7 @@ impl Dispatcher {
             charges.append(&mut reply.charges);
         }
         text.push(']');
+        text.shrink_to_fit();
         Answer { reply: (text.len() > 2).then_some(Reply { text, charges }), starts }
     }
 
@@ -267,8 +274,8 @@ impl Dispatcher {
     fn begin<'a>(&'a self, call: Option<Call<'_>>, caller: Caller<'a>) -> Begun<'a> {
         let invalid = |text: &str| RpcError::new(ErrorKind::InvalidRequest, text);
         let refuse = |id: Option<String>, text: &str| {
-            let error = self.pay(caller.client, 1).err().unwrap_or(invalid(text));
-            Begun { id, bytes: 0, work: Err(error) }
+            let error = caller.client.pay(1).err().unwrap_or(invalid(text));
+            Begun { id, row: None, work: Err(error) }
         };
         let nameless = Some("null".to_owned());
         let Some(Call { jsonrpc, id, method, params, login }) = call else {
@@ -279,44 +286,40 @@ impl Dispatcher {
             return refuse(nameless, "id must be a string, a number or null, of at most 256 bytes");
         }
         let id = id.map(ToOwned::to_owned);
-        if jsonrpc.as_ref().and_then(Value::as_str) != Some("2.0") {
+        if request::string(jsonrpc).as_deref() != Some("2.0") {
             return refuse(id, "jsonrpc must be \"2.0\"");
         }
-        let Some(Value::String(method)) = method else {
-            return refuse(id, "method must be a string");
+        let Some(method) = request::string(method) else { return refuse(id, "method must be a string") };
+        let row = methods::find(&method);
+        let work = match row {
+            Some(row) => self.prepare(row, params.map_or("{}", RawValue::get), login, caller),
+            None => caller.client.pay(1).and(Err(unknown_method(&method))),
         };
-        let params = params.map_or("{}", RawValue::get);
-        Begun { id, bytes: params.len(), work: self.prepare(&method, params, login, caller) }
+        Begun { id, row, work }
     }
 
     fn prepare<'a>(
         &'a self,
-        method: &str,
+        row: &'static MethodRow,
         params: &str,
-        login: Option<Value>,
+        login: Option<&RawValue>,
         caller: Caller<'a>,
     ) -> Result<Work<'a, Done>, RpcError> {
-        let Some(row) = methods::find(method) else {
-            return self.pay(caller.client, 1).and(Err(unknown_method(method)));
-        };
         self.traffic.called(row);
-        if self.rate.applies(caller.client) {
-            self.pay(caller.client, row.cost_of(params))?;
+        if !caller.client.is_free {
+            caller.client.pay(row.cost_of(params))?;
         }
         if row.permission == Permission::Admin && !caller.admin {
             return Err(unauthorized(row.name));
         }
-        let viewer = login.map(|login| self.verify(&login, caller)).transpose()?;
-        let work = AssertUnwindSafe(viewer::scope(viewer, self.route(row, params, caller)?)).catch_unwind();
+        let viewer = login.map(|login| self.verify(login, caller)).transpose()?;
+        // A method with a `timeout_ms` sets its own deadline.
+        let deadline = Some(after(Duration::from_millis(schema::TIMEOUT_MS_DEFAULT.into())));
+        let context = Context { viewer, payer: caller.client.paying(Budget::Calls), deadline };
+        let work = AssertUnwindSafe(context.scope(self.route(row, params, caller)?)).catch_unwind();
         let limit = Duration::from_millis(u64::from(self.config.call_timeout_ms));
         Ok(Box::pin(async move {
-            let (outcome, spent) = getters::timed(tokio::time::timeout(limit, work)).await;
-            self.rate.owe(
-                caller.client,
-                u32::try_from(spent.as_micros() / UNIT_US).unwrap_or(u32::MAX),
-                Instant::now(),
-            );
-            match outcome {
+            match tokio::time::timeout(limit, work).await {
                 Ok(Ok(outcome)) => outcome,
                 Ok(Err(_panic)) => {
                     tracing::error!(method = row.name, "a method of the JSON-RPC back end panicked");
@@ -324,15 +327,16 @@ impl Dispatcher {
                 }
                 Err(_elapsed) => {
                     let text = format!("{} did not answer within {} ms", row.name, limit.as_millis());
-                    Err(RpcError::new(ErrorKind::Timeout, text))
+                    Err(unknown_outcome(row, text))
                 }
             }
         }))
     }
 
-    fn verify(&self, login: &Value, caller: Caller<'_>) -> Result<Address, RpcError> {
-        let text = login.as_str().ok_or_else(|| RpcError::new(ErrorKind::BadLogin, "login must be a string"))?;
-        login::verify(text, &self.handler.realm(), &self.config.allowed_hosts, caller.local)
+    fn verify(&self, login: &RawValue, caller: Caller<'_>) -> Result<Address, RpcError> {
+        let text =
+            request::string(Some(login)).ok_or_else(|| RpcError::new(ErrorKind::BadLogin, "login must be a string"))?;
+        login::verify(&text, &self.handler.realm(), &self.config.allowed_hosts, caller.local)
     }
 
     /// Submits the wills of a connection that has ended. Its client has paid for them already.
@@ -350,27 +354,32 @@ impl Dispatcher {
         }
     }
 
-    /// Waits for a call's result: a reply, or none for a notification.
+    /// Waits for a call's result: a reply, or none for a notification. The call's own memory covers a short reply, and a long one is
+    /// charged, whether it is a result or an error.
     async fn end(&self, call: Begun<'_>, caller: Caller<'_>) -> (Option<Reply>, Option<Start>) {
         let outcome = match call.work {
             Ok(work) => work.await,
             Err(error) => Err(error),
         };
-        let outcome = match outcome {
-            Ok((result, _)) if result.len() > self.config.response_bytes_max => Err(self.response_too_large()),
-            Ok((result, start)) if result.len() > SHORT => {
-                caller.memory.take(result.len()).map(|charge| (result, start, vec![charge]))
-            }
-            outcome => outcome.map(|(result, start)| (result, start, Vec::new())),
+        let (result, start) = match outcome {
+            Ok((result, _)) if result.len() > self.config.response_bytes_max => (Err(self.response_too_large()), None),
+            Ok((result, start)) => (Ok(result), start),
+            Err(error) => (Err(error), None),
         };
-        let (result, start, charges) = match outcome {
-            Ok((result, start, charges)) => (Ok(result), start, charges),
-            Err(error) => {
-                self.traffic.failed(error.kind);
-                (Err(error), None, Vec::new())
-            }
+        let result = result.inspect_err(|error| self.traffic.failed(error.kind));
+        let Some(id) = call.id else { return (None, start) };
+        let text = envelope(&id, result);
+        let error = match (text.len() > CALL_BYTES).then(|| caller.client.memory.take(text.len())).transpose() {
+            Ok(charge) => return (Some(Reply { text, charges: charge.into_iter().collect() }), start),
+            Err(error) => match call.row.filter(|row| row.permission == Permission::Write) {
+                Some(row) => {
+                    unknown_outcome(row, format!("the call has run, but its reply was dropped: {}", error.message))
+                }
+                None => error,
+            },
         };
-        (call.id.map(|id| Reply { text: envelope(&id, result), charges }), start)
+        self.traffic.failed(error.kind);
+        (Some(short(envelope(&id, Err(error)))), None)
     }
 
     /// Handles methods of the connection itself, and passes all others to the back end.
@@ -389,10 +398,11 @@ impl Dispatcher {
             CallSubscribe::NAME => {
                 let request = decode::<Subscribe>(params)?;
                 let subscriptions = caller.subscriptions.ok_or_else(websocket_only)?;
-                let id = subscriptions.reserve(&self.subscriptions, caller.client)?;
+                let id = subscriptions.reserve(self.config.subscriptions_max, &caller.client.memory)?;
                 Ok(Box::pin(async move {
                     let (topic, wants_patches) = (request.topic, request.patches.unwrap_or_default());
-                    let (sink, source) = EventSink::new(self.config.subscription_queue_max, caller.memory.clone());
+                    let (sink, source) =
+                        EventSink::new(self.config.subscription_queue_max, caller.client.memory.clone());
                     if let Err(error) = self.handler.subscribe(request, sink).await {
                         subscriptions.remove(id);
                         return Err(error);
@@ -413,7 +423,7 @@ impl Dispatcher {
             }
             SetWill::NAME => {
                 let wills = caller.wills.ok_or_else(websocket_only)?;
-                now(encode(&wills.set(decode(params)?, &self.handler.realm(), caller.memory)?)?)
+                now(encode(&wills.set(decode(params)?, &self.handler.realm(), &caller.client.memory)?)?)
             }
             SetLogLevel::NAME => {
                 let request = decode::<schema::LogFilter>(params)?;
@@ -423,22 +433,10 @@ impl Dispatcher {
                 now(encode(&schema::LogFilterSet { before })?)
             }
             _ => {
-                let work = caller.client.calls(self.handler.call(row, params)?);
+                let work = self.handler.call(row, params)?;
                 Ok(Box::pin(async move { Ok((work.await?, None)) }))
             }
         }
-    }
-
-    /// Charges the cost of a request to its client.
-    ///
-    /// # Errors
-    /// `rate_limited`.
-    pub(crate) fn pay(&self, client: Client, cost: u32) -> Result<(), RpcError> {
-        self.rate.take(client, cost, Instant::now()).map_err(|wait| {
-            let ms = wait.as_millis().saturating_add(1);
-            RpcError::new(ErrorKind::RateLimited, format!("too many calls from {}: try again in {ms} ms", client.ip))
-                .with("retry_after_ms", ms)
-        })
     }
 
     fn response_too_large(&self) -> RpcError {
@@ -455,6 +453,11 @@ fn id_allowed(id: &str) -> bool {
 
 pub(super) fn unknown_method(name: &str) -> RpcError {
     RpcError::new(ErrorKind::UnknownMethod, format!("there is no method {name:.80?}; rpc.discover lists all"))
+}
+
+/// The error for a call that may have had its effect. Each call of the faucet is a new payment, so that alone must not be repeated.
+fn unknown_outcome(row: &MethodRow, text: String) -> RpcError {
+    RpcError::new(ErrorKind::Timeout, text).retryable(row.name != CallFaucet::NAME)
 }
 
 fn unauthorized(method: &str) -> RpcError {
@@ -474,34 +477,6 @@ fn websocket_only() -> RpcError {
 pub(crate) fn body_too_large(got: usize, max: usize) -> RpcError {
     RpcError::new(ErrorKind::BodyTooLarge, format!("the request has at least {got} bytes; at most {max} are allowed"))
         .with("max", max)
-}
-
-/// Decodes parameters (JSON text) directly into their type.
-pub(super) fn decode<P: Check + DeserializeOwned>(params: &str) -> Result<P, RpcError> {
-    let invalid = |text: String| RpcError::new(ErrorKind::InvalidParams, text);
-    // Only objects: otherwise an array would be decoded as the fields in order.
-    let read = if params.starts_with('{') { serde_json::from_str::<P>(params).ok() } else { None };
-    let request = match read {
-        Some(request) => request,
-        None => decode_slowly::<P>(params)?,
-    };
-    request.check().map_err(invalid)?;
-    Ok(request)
-}
-
-/// Decodes parameters through a tree, to report what is wrong where.
-fn decode_slowly<P: DeserializeOwned>(params: &str) -> Result<P, RpcError> {
-    let invalid = |text: String| RpcError::new(ErrorKind::InvalidParams, text);
-    let named = match serde_json::from_str(params).map_err(|error| malformed(&error))? {
-        named @ Value::Object(_) => named,
-        // Calls without parameters may have null.
-        Value::Null => json!({}),
-        Value::Array(list) if list.is_empty() => json!({}),
-        _ => {
-            return Err(invalid("params must be an object with parameters by name".into()));
-        }
-    };
-    check::decode_named(named)
 }
 
 fn malformed(error: &serde_json::Error) -> RpcError {

@@ -1,21 +1,25 @@
 //! Decodes the calls of a request. Parameters stay JSON text until their method and thereby their type is known, so the
-//! bytes of a thousand payments are copied only once.
+//! bytes of a thousand payments are copied only once. Nothing is decoded into a tree, which could take a hundred times the memory of its text.
 
 use serde::Deserialize;
 use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, SeqAccess, Visitor};
-use serde_json::Value;
 use serde_json::value::RawValue;
 use std::fmt;
 
 /// A call as received. If a name appears twice, the last one counts.
 #[derive(Default)]
 pub(crate) struct Call<'a> {
-    pub(crate) jsonrpc: Option<Value>,
+    pub(crate) jsonrpc: Option<&'a RawValue>,
     /// The id as written, so that long numbers are returned unchanged.
     pub(crate) id: Option<&'a RawValue>,
-    pub(crate) method: Option<Value>,
+    pub(crate) method: Option<&'a RawValue>,
     pub(crate) params: Option<&'a RawValue>,
-    pub(crate) login: Option<Value>,
+    pub(crate) login: Option<&'a RawValue>,
+}
+
+/// The text of a field, if it is a string.
+pub(crate) fn string(field: Option<&RawValue>) -> Option<String> {
+    serde_json::from_str(field.filter(|field| field.get().starts_with('"'))?.get()).ok()
 }
 
 /// A request's body. Items that are no objects are `None`.
@@ -32,7 +36,7 @@ pub(crate) enum Request<'a> {
 /// Decodes a body, with at most `calls_max` calls of a batch.
 ///
 /// # Errors
-/// The body is no JSON, or nested too deeply.
+/// The body is no JSON.
 pub(crate) fn parse(body: &[u8], calls_max: usize) -> Result<Request<'_>, serde_json::Error> {
     // A body may come from a file, as with `curl -d @FILE`.
     let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
@@ -116,7 +120,7 @@ impl<'de> Deserialize<'de> for Item<'de> {
             }
 
             fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Item<'de>, A::Error> {
-                while list.next_element::<Value>()?.is_some() {}
+                while list.next_element::<IgnoredAny>()?.is_some() {}
                 Ok(Item(None))
             }
         }
@@ -133,7 +137,7 @@ fn call<'de, A: MapAccess<'de>>(mut map: A) -> Result<Call<'de>, A::Error> {
             "method" => call.method = Some(map.next_value()?),
             "params" => call.params = Some(map.next_value()?),
             "login" => call.login = map.next_value()?,
-            _ => drop(map.next_value::<Value>()?),
+            _ => drop(map.next_value::<IgnoredAny>()?),
         }
     }
     Ok(call)

@@ -3,10 +3,11 @@
 //! It uses hyper directly; axum supplies the body types. Connection limit, header timeout and
 //! graceful shutdown need our own accept loop, and `axum::serve` offers none of them.
 
-use super::caller::{Addresses, Client, Entry, Proxies, subnet};
 use super::dispatch::{Caller, Dispatcher, body_too_large, failure};
+use super::proxies::Proxies;
 use super::stall::StallLimit;
 use super::{origin, pages, socket, threads};
+use crate::clients::{Budget, Client, Payer, Place, Places};
 use axum::body::{Body, Bytes, HttpBody};
 use axum::http::{HeaderMap, Method, Request, Response, StatusCode, header};
 use futures::StreamExt;
@@ -18,17 +19,20 @@ use smt_api::admin::Admin;
 use smt_api::backend::Backend;
 use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::memory::{Memory, Share};
+use smt_api::memory::Share;
 use smt_api::openrpc;
 use smt_api::schema::Readiness;
+use smt_base::host::network_name;
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::pin::pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::net::TcpStream;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
 use tokio_tungstenite::tungstenite::handshake::server::create_response_with_body;
 use tokio_util::sync::CancellationToken;
@@ -124,10 +128,9 @@ impl Listener {
         let (stop, abort) = (CancellationToken::new(), CancellationToken::new());
         let (alive, ended) = mpsc::channel(1);
         let shared = Arc::new(Shared {
-            permits: Arc::new(Semaphore::new(config.connections_max.min(Semaphore::MAX_PERMITS))),
-            addresses: Addresses::new(config.connections_per_address_max),
+            open: AtomicUsize::new(0),
+            places: Places::new(config.connections_per_address_max),
             proxies: Proxies::new(&config.proxies),
-            memory: Memory::new(config.memory_bytes_max, config.connections_max),
             dispatcher: Arc::new(Dispatcher::new(backend, config)),
             admin: self.admin,
             stop: stop.clone(),
@@ -173,31 +176,37 @@ impl Drop for Server {
 }
 
 struct Shared {
-    permits: Arc<Semaphore>,
-    addresses: Arc<Addresses>,
+    /// The number of connections.
+    open: AtomicUsize,
+    places: Arc<Places>,
     proxies: Proxies,
-    memory: Arc<Memory>,
     dispatcher: Arc<Dispatcher>,
     admin: Option<Admin>,
     stop: CancellationToken,
     abort: CancellationToken,
 }
 
-/// Held by a connection as long as it exists, including its WebSocket.
-#[derive(Clone)]
-struct Lease {
-    _permit: Arc<(OwnedSemaphorePermit, Option<Entry>)>,
+/// A connection. It counts as open for as long as this exists, including its WebSocket.
+struct Peer {
+    shared: Arc<Shared>,
+    /// The other end, which may be a proxy.
+    client: Client,
+    is_proxy: bool,
+    /// The address of this machine that it has reached.
+    local: IpAddr,
+    /// The memory account of the connection alone.
+    memory: Share,
+    /// Cancelled when the connection has to make room for another client's.
+    evicted: CancellationToken,
+    /// A proxy has no place of its own, because its clients are counted by request.
+    _place: Option<Place>,
     _alive: mpsc::Sender<Infallible>,
 }
 
-/// A connection's data for its requests.
-#[derive(Clone)]
-struct Peer {
-    ip: IpAddr,
-    /// The address of this machine that it has reached.
-    local: IpAddr,
-    memory: Share,
-    lease: Lease,
+impl Drop for Peer {
+    fn drop(&mut self) {
+        self.shared.open.fetch_sub(1, Ordering::Relaxed);
+    }
 }
 
 async fn accept(listener: tokio::net::TcpListener, shared: Arc<Shared>, alive: mpsc::Sender<Infallible>) {
@@ -219,12 +228,18 @@ async fn accept(listener: tokio::net::TcpListener, shared: Arc<Shared>, alive: m
                 }
             },
         };
-        match shared.enter(peer.ip()) {
-            Ok(permit) => {
-                let lease = Lease { _permit: Arc::new(permit), _alive: alive.clone() };
+        let (ip, evicted) = (peer.ip().to_canonical(), CancellationToken::new());
+        let (clients, is_proxy) = (&shared.dispatcher.clients, shared.proxies.has(ip));
+        let memory = Share::of(&clients.memory);
+        let client = clients.client(ip, ip.is_loopback() && !is_proxy, &memory);
+        // The time of a proxy's connection is charged by request, to the client that each names.
+        let payer = if is_proxy { Payer::Node } else { client.paying(Budget::Connections) };
+        match payer.run(|| shared.admit((!is_proxy).then_some(ip), &evicted)) {
+            Ok(_place) => {
                 let local = stream.local_addr().map_or(Ipv4Addr::LOCALHOST.into(), |addr| addr.ip());
-                let peer = Peer { ip: peer.ip(), local, memory: Share::of(&shared.memory), lease };
-                tokio::spawn(connection(stream, peer, shared.clone()));
+                let (shared, _alive) = (shared.clone(), alive.clone());
+                let peer = Peer { shared, client, is_proxy, local, memory, evicted: evicted.clone(), _place, _alive };
+                tokio::spawn(evicted.run_until_cancelled_owned(Box::pin(connection(stream, Arc::new(peer), payer))));
             }
             Err(error) => {
                 if late.len() >= LATE_MAX
@@ -232,28 +247,30 @@ async fn accept(listener: tokio::net::TcpListener, shared: Arc<Shared>, alive: m
                 {
                     oldest.abort();
                 }
-                late.push_back(tokio::spawn(answer_excess(stream, shared.clone(), error)).abort_handle());
+                late.push_back(tokio::spawn(answer_excess(stream, shared.clone(), payer, error)).abort_handle());
             }
         }
     }
 }
 
 impl Shared {
-    /// Admits a connection from `ip`. Proxies have no limit of their own: their clients are counted by request.
-    fn enter(&self, ip: IpAddr) -> Result<(OwnedSemaphorePermit, Option<Entry>), RpcError> {
-        let entry = if self.proxies.has(ip) { None } else { Some(self.enter_as(ip)?) };
+    /// Admits a connection of a client, or of a proxy. If the endpoint is full, it closes one of the network that has most.
+    fn admit(&self, client: Option<IpAddr>, evicted: &CancellationToken) -> Result<Option<Place>, RpcError> {
+        let place = client.map(|ip| self.place_for(ip, evicted)).transpose()?;
         let max = self.dispatcher.config.connections_max;
-        let full = |_| {
-            RpcError::new(ErrorKind::TooManyConnections, format!("all {max} connections are in use")).with("max", max)
-        };
-        Ok((self.permits.clone().try_acquire_owned().map_err(full)?, entry))
+        if self.open.load(Ordering::Relaxed) >= max && !self.places.evict_for(client) {
+            return Err(RpcError::new(ErrorKind::TooManyConnections, format!("all {max} connections are in use"))
+                .with("max", max));
+        }
+        self.open.fetch_add(1, Ordering::Relaxed);
+        Ok(place)
     }
 
-    fn enter_as(&self, ip: IpAddr) -> Result<Entry, RpcError> {
-        let max = self.dispatcher.config.connections_per_address_max;
-        self.addresses.enter(ip).ok_or_else(|| {
+    fn place_for(&self, ip: IpAddr, evicted: &CancellationToken) -> Result<Place, RpcError> {
+        self.places.enter(ip, evicted.clone()).map_err(|(network, max)| {
+            let name = network_name(network);
             let text =
-                format!("{ip} already has {max} connections, the maximum per address (connections_per_address_max)");
+                format!("{name} already has {max} connections, the maximum per address (connections_per_address_max)");
             RpcError::new(ErrorKind::TooManyConnections, text).with("max", max)
         })
     }
@@ -269,7 +286,7 @@ fn http(header_timeout_ms: u32) -> hyper::server::conn::http1::Builder {
 }
 
 /// Answers one request of a connection beyond the limit.
-async fn answer_excess(stream: TcpStream, shared: Arc<Shared>, error: RpcError) {
+async fn answer_excess(stream: TcpStream, shared: Arc<Shared>, payer: Payer, error: RpcError) {
     let service = service_fn(|request: Request<Incoming>| {
         let mut response = match request.uri().path() {
             "/livez" if reads(&request) => live(&shared),
@@ -281,23 +298,23 @@ async fn answer_excess(stream: TcpStream, shared: Arc<Shared>, error: RpcError) 
     });
     let connection = http(30_000).keep_alive(false).serve_connection(TokioIo::new(stream), service);
     // It does not matter whether the client receives it.
-    drop(tokio::time::timeout(LATE_TIMEOUT, connection).await);
+    drop(tokio::time::timeout(LATE_TIMEOUT, payer.meter(pin!(connection))).await);
 }
 
-async fn connection(stream: TcpStream, peer: Peer, shared: Arc<Shared>) {
+async fn connection(stream: TcpStream, peer: Arc<Peer>, payer: Payer) {
     if let Err(error) = stream.set_nodelay(true) {
         tracing::debug!(%error, "cannot set TCP_NODELAY");
     }
     let service = service_fn(|request| {
-        let (shared, peer) = (shared.clone(), peer.clone());
-        async move { Ok::<_, Infallible>(handle(request, peer, &shared).await) }
+        let peer = peer.clone();
+        async move { Ok::<_, Infallible>(identify(request, &peer).await) }
     });
-    let config = &shared.dispatcher.config;
+    let (shared, config) = (&peer.shared, &peer.shared.dispatcher.config);
     let stream = StallLimit::new(stream, Duration::from_millis(u64::from(config.write_timeout_ms)));
     let connection = http(config.header_timeout_ms).serve_connection(TokioIo::new(stream), service).with_upgrades();
-    tokio::pin!(connection);
+    let mut connection = pin!(connection);
     let ended = tokio::select! {
-        ended = connection.as_mut() => ended,
+        ended = payer.meter(connection.as_mut()) => ended,
         () = shared.stop.cancelled() => {
             connection.as_mut().graceful_shutdown();
             tokio::select! {
@@ -307,60 +324,61 @@ async fn connection(stream: TcpStream, peer: Peer, shared: Arc<Shared>) {
         }
     };
     if let Err(error) = ended {
-        tracing::debug!(ip = %peer.ip, %error, "a JSON-RPC connection was interrupted");
+        tracing::debug!(ip = %peer.client.ip, %error, "a JSON-RPC connection was interrupted");
     }
 }
 
-async fn handle(request: Request<Incoming>, peer: Peer, shared: &Arc<Shared>) -> Response<Body> {
-    let origin = match origin::check(request.headers(), request.uri().path(), &shared.dispatcher.config) {
+/// Finds the client of a request, and handles the request. One that a proxy has passed on counts as a connection of its client while it runs.
+async fn identify(request: Request<Incoming>, peer: &Arc<Peer>) -> Response<Body> {
+    if !peer.is_proxy {
+        return handle(request, peer, peer.client.clone(), None).await;
+    }
+    let ip = peer.shared.proxies.client(peer.client.ip, request.headers());
+    let client = peer.shared.dispatcher.clients.client(ip, false, &peer.memory);
+    match peer.shared.place_for(ip, &peer.evicted) {
+        Ok(place) => {
+            client.paying(Budget::Connections).meter(Box::pin(handle(request, peer, client, Some(place)))).await
+        }
+        Err(error) => error_response(StatusCode::SERVICE_UNAVAILABLE, &error),
+    }
+}
+
+async fn handle(request: Request<Incoming>, peer: &Arc<Peer>, client: Client, place: Option<Place>) -> Response<Body> {
+    let origin = match origin::check(request.headers(), request.uri().path(), &peer.shared.dispatcher.config) {
         Ok(origin) => origin,
         Err(error) => return error_response(StatusCode::FORBIDDEN, &error),
     };
-    let Some(origin) = origin else { return route(request, peer, shared).await };
+    let Some(origin) = origin else { return route(request, peer, client, place).await };
     let mut response = if request.method() == Method::OPTIONS {
         let mut response = Response::new(Body::empty());
         *response.status_mut() = StatusCode::NO_CONTENT;
         response.headers_mut().extend(origin::PREFLIGHT);
         response
     } else {
-        route(request, peer, shared).await
+        route(request, peer, client, place).await
     };
     response.headers_mut().insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
     response.headers_mut().append(header::VARY, header::HeaderValue::from_static("origin"));
     response
 }
 
-async fn route(request: Request<Incoming>, mut peer: Peer, shared: &Arc<Shared>) -> Response<Body> {
-    let client = shared.proxies.client(peer.ip, request.headers());
-    if !client.is_free {
-        peer.memory = peer.memory.for_address(subnet(client.ip));
-    }
-    // A forwarded request counts as a connection of its client while it runs.
-    let entry = if shared.proxies.has(peer.ip) {
-        match shared.enter_as(client.ip) {
-            Ok(entry) => Some(entry),
-            Err(error) => return error_response(StatusCode::SERVICE_UNAVAILABLE, &error),
-        }
-    } else {
-        None
-    };
+async fn route(request: Request<Incoming>, peer: &Arc<Peer>, client: Client, place: Option<Place>) -> Response<Body> {
+    let shared = &*peer.shared;
     let path = request.uri().path().to_owned();
     let get = reads(&request);
     match path.as_str() {
-        "/" if request.method() == Method::POST => call(request, client, &peer, shared).await,
+        "/" if request.method() == Method::POST => call(request, &client, peer).await,
         "/" | "/ws" if request.method() == Method::GET && request.headers().contains_key(header::UPGRADE) => {
-            upgrade(request, client, peer, entry, shared)
+            upgrade(request, peer.clone(), client, place)
         }
         "/livez" if get => live(shared),
         "/readyz" if get => ready(shared),
-        "/metrics" if get => measured(client, shared).await,
+        "/metrics" if get => measured(&client, shared).await,
         "/openrpc.json" if get => json_response(StatusCode::OK, openrpc::text()),
-        _ if get && let Some(file) = pages::file(&path, request.headers()) => {
-            match shared.dispatcher.pay(client, PAGE_COST) {
-                Ok(()) => file,
-                Err(error) => error_response(StatusCode::TOO_MANY_REQUESTS, &error),
-            }
-        }
+        _ if get && let Some(file) = pages::file(&path, request.headers()) => match client.pay(PAGE_COST) {
+            Ok(()) => file,
+            Err(error) => error_response(StatusCode::TOO_MANY_REQUESTS, &error),
+        },
         "/" | "/ws" | "/livez" | "/readyz" | "/metrics" | "/openrpc.json" => {
             let text = format!("{} {path} is not supported: send calls with POST /", request.method());
             error_response(StatusCode::METHOD_NOT_ALLOWED, &RpcError::new(ErrorKind::InvalidRequest, text))
@@ -394,24 +412,23 @@ fn ready(shared: &Shared) -> Response<Body> {
 }
 
 /// Handles `/metrics`. It costs the client something, because it needs the core's thread.
-async fn measured(client: Client, shared: &Shared) -> Response<Body> {
-    if let Err(error) = shared.dispatcher.pay(client, SCRAPE_COST) {
+async fn measured(client: &Client, shared: &Shared) -> Response<Body> {
+    if let Err(error) = client.pay(SCRAPE_COST) {
         return error_response(StatusCode::TOO_MANY_REQUESTS, &error);
     }
-    let connections = shared.dispatcher.config.connections_max.saturating_sub(shared.permits.available_permits());
-    let text = shared.dispatcher.metrics(connections, shared.memory.used()).await;
+    let text = shared.dispatcher.metrics(shared.open.load(Ordering::Relaxed)).await;
     let mut response = json_response(StatusCode::OK, text);
     response.headers_mut().insert(header::CONTENT_TYPE, header::HeaderValue::from_static(METRICS_TYPE));
     response
 }
 
-async fn call(request: Request<Incoming>, client: Client, peer: &Peer, shared: &Shared) -> Response<Body> {
-    let (config, memory) = (&shared.dispatcher.config, &peer.memory);
+async fn call(request: Request<Incoming>, client: &Client, peer: &Peer) -> Response<Body> {
+    let (shared, config) = (&peer.shared, &peer.shared.dispatcher.config);
     let admin = shared.admin.as_ref().is_some_and(|admin| token(request.headers()).is_some_and(|t| admin.is_token(t)));
     // The announced length, or the maximum.
     let length = request.body().size_hint().upper().and_then(|length| usize::try_from(length).ok());
     let expected = length.unwrap_or(usize::MAX).min(config.request_bytes_max);
-    let mut charge = match memory.take(expected) {
+    let mut charge = match client.memory.take(expected) {
         Ok(charge) => charge,
         Err(error) => return error_response(StatusCode::SERVICE_UNAVAILABLE, &error),
     };
@@ -431,7 +448,7 @@ async fn call(request: Request<Incoming>, client: Client, peer: &Peer, shared: &
         }
     };
     charge.shrink(body.len());
-    let caller = Caller { client, memory, subscriptions: None, wills: None, local: peer.local, admin };
+    let caller = Caller { client, subscriptions: None, wills: None, local: peer.local, admin };
     match shared.dispatcher.process(body, charge, caller).await.reply {
         // Held until the last byte is sent.
         Some(reply) => json_response(StatusCode::OK, Bytes::from_owner(reply)),
@@ -466,13 +483,7 @@ async fn read_body(request: Request<Incoming>, expected: usize, max: usize) -> R
     if length > max { Err(body_too_large(length, max)) } else { Ok(body) }
 }
 
-fn upgrade(
-    request: Request<Incoming>,
-    client: Client,
-    peer: Peer,
-    entry: Option<Entry>,
-    shared: &Shared,
-) -> Response<Body> {
+fn upgrade(request: Request<Incoming>, peer: Arc<Peer>, client: Client, place: Option<Place>) -> Response<Body> {
     let response = match create_response_with_body(&request, Body::empty) {
         Ok(response) => response,
         Err(rejection) => {
@@ -480,16 +491,16 @@ fn upgrade(
             return error_response(StatusCode::BAD_REQUEST, &RpcError::new(ErrorKind::InvalidRequest, text));
         }
     };
-    let dispatcher = shared.dispatcher.clone();
-    let (stop, abort) = (shared.stop.clone(), shared.abort.clone());
-    let (Peer { local, memory, lease, .. }, upgraded) = (peer, hyper::upgrade::on(request));
+    let (abort, payer) = (peer.shared.abort.clone(), client.paying(Budget::Connections));
+    let upgraded = hyper::upgrade::on(request);
     let serve = Box::pin(async move {
         if let Ok(stream) = upgraded.await {
-            socket::run(TokioIo::new(stream), &dispatcher, client, local, memory, stop).await;
+            let ends = [&peer.shared.stop, &peer.evicted];
+            socket::run(TokioIo::new(stream), &peer.shared.dispatcher, &client, peer.local, ends).await;
         }
-        drop((lease, entry));
+        drop(place);
     });
-    tokio::spawn(abort.run_until_cancelled_owned(serve));
+    tokio::spawn(abort.run_until_cancelled_owned(payer.meter(serve)));
     response
 }
 

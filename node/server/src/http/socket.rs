@@ -2,17 +2,17 @@
 //!
 //! One task reads the socket, runs the calls and writes all that is ready in one system call. So a call that need not wait costs one read
 //! and one write, and an event one write. If the client stops reading, its replies pile up until no more calls are read, its subscriptions
-//! overflow, and at last it is disconnected. Nothing else waits for it, and the connection's [`Share`] limits its memory.
+//! overflow, and at last it is disconnected. Nothing else waits for it, and its client is charged for the memory.
 
-use super::caller::Client;
 use super::dispatch::{Answer, Caller, Dispatcher};
 use super::frames::{self, CloseCode, Control, Data, Decoder, OpCode, Received};
 use super::subscriptions::{Outgoing, Subscriptions};
 use super::wills::Wills;
+use crate::clients::Client;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
-use smt_api::memory::{Charge, Share};
+use smt_api::memory::Charge;
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::mem::MaybeUninit;
@@ -37,15 +37,14 @@ const ROUNDS_MAX: usize = 64;
 const CALLS_SHARED: usize = 32_768;
 const CALLS_GUARANTEED: usize = 2;
 
-/// Serves a connection until it closes, is silent for too long, or `stop` is cancelled. Then submits its wills, and meanwhile still counts as a
+/// Serves a connection until it closes, is silent for too long, or one of the tokens is cancelled. Then submits its wills, and meanwhile still counts as a
 /// connection, which bounds them.
 pub(crate) async fn run(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     dispatcher: &Dispatcher,
-    client: Client,
+    client: &Client,
     local: IpAddr,
-    memory: Share,
-    stop: CancellationToken,
+    [stop, evicted]: [&CancellationToken; 2],
 ) {
     let (subscriptions, wills) = (Subscriptions::default(), Wills::default());
     let mut pings = tokio::time::interval(Duration::from_millis(u64::from(dispatcher.config.ping_ms.max(1))));
@@ -55,16 +54,9 @@ pub(crate) async fn run(
     let mut connection = Connection {
         stream,
         dispatcher,
-        caller: Caller {
-            client,
-            memory: &memory,
-            subscriptions: Some(&subscriptions),
-            wills: Some(&wills),
-            local,
-            admin: false,
-        },
+        caller: Caller { client, subscriptions: Some(&subscriptions), wills: Some(&wills), local, admin: false },
         subscriptions: &subscriptions,
-        decoder: Decoder::new(memory.clone(), dispatcher.config.request_bytes_max),
+        decoder: Decoder::new(client.memory.clone(), dispatcher.config.request_bytes_max),
         calls: FuturesUnordered::new(),
         answers: VecDeque::new(),
         output: Output::default(),
@@ -72,7 +64,8 @@ pub(crate) async fn run(
         pings,
         last_message: Instant::now(),
     };
-    let code = stop.run_until_cancelled(poll_fn(|context| connection.poll(context))).await;
+    let serve = poll_fn(|context| connection.poll(context));
+    let code = stop.run_until_cancelled(evicted.run_until_cancelled(serve)).await.flatten();
     let closing = tokio::time::timeout(CLOSE_TIMEOUT, connection.close(code.unwrap_or(CloseCode::Away)));
     // The client may be gone.
     futures::future::join(dispatcher.execute(&wills), closing).await.1.ok();
@@ -210,7 +203,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
             self.output.control(Control::Pong, &payload);
         }
         let has_replied = self.reply();
-        let Some(Outgoing { kind, payload, charge }) = self.subscriptions.take(self.caller.memory) else {
+        let Some(Outgoing { kind, payload, charge }) = self.subscriptions.take(&self.caller.client.memory) else {
             return has_replied;
         };
         self.output.message(kind, &payload, charge);

@@ -1,10 +1,7 @@
 //! The subscriptions of a connection.
-//!
-//! Each one costs the node time, so the limit per connection is not enough. Every connection can have [`GUARANTEED`]. Further ones come
-//! from a [`Pool`] that all connections share, of which one address can take only a part.
 
-use super::caller::{Addresses, Client, Entry};
 use super::frames::Data;
+use crate::lock;
 use futures::task::AtomicWaker;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::{Charge, Share};
@@ -14,49 +11,14 @@ use smt_api::wire::{Decimal, HexBytes};
 use smt_types::patch::{self, Frame};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::task::{Wake, Waker};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// Subscriptions that a connection gets whatever other connections do.
-const GUARANTEED: usize = 4;
+/// Answers up to this length are always sent, because the memory that a subscription is charged for covers one. Bytes.
+const SHORT: usize = 1 << 10;
 
-/// The pool is enough for so many addresses that take all they can.
-const ADDRESSES: usize = 32;
-
-/// Results and answers up to this length are always sent, even if the client's memory is used up. Bytes.
-pub(super) const SHORT: usize = 1 << 10;
-
-/// The subscriptions that all connections share.
-#[derive(Debug)]
-pub(crate) struct Pool {
-    per_connection: usize,
-    addresses: Arc<Addresses>,
-    free: Arc<Semaphore>,
-}
-
-/// One subscription of the pool. Dropping it gives it back.
-type Loan = (Option<Entry>, OwnedSemaphorePermit);
-
-impl Pool {
-    /// Lets one connection, and one address, have `per_connection` subscriptions.
-    pub(crate) fn new(per_connection: usize) -> Pool {
-        let all = per_connection.saturating_mul(ADDRESSES).min(Semaphore::MAX_PERMITS);
-        Pool { per_connection, addresses: Addresses::new(per_connection), free: Arc::new(Semaphore::new(all)) }
-    }
-
-    fn lend(&self, client: Client) -> Result<Loan, RpcError> {
-        let max = self.per_connection;
-        let of_address = || too_many(format!("this address already has {max} subscriptions, the maximum"), max);
-        let of_node = |_| too_many("this node has no room for more subscriptions; try another one".to_owned(), max);
-        let entry = if client.is_free { None } else { Some(self.addresses.enter(client.ip).ok_or_else(of_address)?) };
-        Ok((entry, self.free.clone().try_acquire_owned().map_err(of_node)?))
-    }
-}
-
-fn too_many(text: String, max: usize) -> RpcError {
-    RpcError::new(ErrorKind::TooManySubscriptions, text).with("max", max)
-}
+/// The memory of an idle subscription, about.
+const SUBSCRIPTION_BYTES: usize = 2 << 10;
 
 /// A subscription to start after the reply with its id.
 #[derive(Debug)]
@@ -132,18 +94,12 @@ struct Ready {
     task: AtomicWaker,
 }
 
-impl Ready {
-    fn ids(&self) -> MutexGuard<'_, VecDeque<u64>> {
-        self.ids.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 /// Lists one subscription as ready.
 struct Signal(Arc<Ready>, u64);
 
 impl Wake for Signal {
     fn wake(self: Arc<Self>) {
-        self.0.ids().push_back(self.1);
+        lock(&self.0.ids).push_back(self.1);
         self.0.task.wake();
     }
 }
@@ -158,50 +114,42 @@ pub(crate) struct Subscriptions {
 #[derive(Debug, Default)]
 struct Table {
     issued: u64,
-    /// `None` until the reply with the id is written.
-    active: BTreeMap<u64, Option<Active>>,
-    /// One for each active subscription beyond the guaranteed ones.
-    loans: Vec<Loan>,
+    /// Each with its memory. It is `None` until the reply with its id is written.
+    active: BTreeMap<u64, (Option<Active>, Charge)>,
 }
 
 impl Subscriptions {
-    fn lock(&self) -> MutexGuard<'_, Table> {
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Reserves a subscription and returns its id.
     ///
     /// # Errors
-    /// `too_many_subscriptions`.
-    pub(crate) fn reserve(&self, pool: &Pool, client: Client) -> Result<u64, RpcError> {
-        let (mut table, max) = (self.lock(), pool.per_connection);
+    /// `too_many_subscriptions` if the connection has `max` of them, or its client has no more memory.
+    pub(crate) fn reserve(&self, max: usize, memory: &Share) -> Result<u64, RpcError> {
+        let too_many = |text| RpcError::new(ErrorKind::TooManySubscriptions, text).with("max", max);
+        let mut table = lock(&self.table);
         if table.active.len() >= max {
-            return Err(too_many(format!("this connection already has {max} subscriptions, the maximum"), max));
+            return Err(too_many(format!("this connection already has {max} subscriptions, the maximum")));
         }
-        if table.active.len() >= GUARANTEED {
-            table.loans.push(pool.lend(client)?);
-        }
+        let charge = memory.take(SUBSCRIPTION_BYTES).map_err(|error| too_many(error.message))?;
         table.issued = table.issued.wrapping_add(1);
         let id = table.issued;
-        table.active.insert(id, None);
+        table.active.insert(id, (None, charge));
         Ok(id)
     }
 
     /// Ends a subscription. Returns whether it existed.
     pub(crate) fn remove(&self, id: u64) -> bool {
-        let mut table = self.lock();
+        let mut table = lock(&self.table);
         let has_existed = table.active.remove(&id).is_some();
         if has_existed {
-            table.loans.pop();
-            self.ready.ids().retain(|other| *other != id);
+            lock(&self.ready.ids).retain(|other| *other != id);
         }
         has_existed
     }
 
     /// Starts a reserved subscription, unless it was removed meanwhile.
     pub(super) fn start(&self, start: Start) {
-        if let Some(entry) = self.lock().active.get_mut(&start.id) {
-            self.ready.ids().push_back(start.id);
+        if let Some((entry, _)) = lock(&self.table).active.get_mut(&start.id) {
+            lock(&self.ready.ids).push_back(start.id);
             *entry = Some(Active { waker: Arc::new(Signal(self.ready.clone(), start.id)).into(), start, sent: None });
         }
     }
@@ -214,13 +162,13 @@ impl Subscriptions {
     /// The next message. Subscriptions take turns.
     pub(super) fn take(&self, memory: &Share) -> Option<Outgoing> {
         loop {
-            let id = self.ready.ids().pop_front()?;
-            let mut table = self.lock();
-            let Some(Some(active)) = table.active.get_mut(&id) else { continue };
+            let id = lock(&self.ready.ids).pop_front()?;
+            let mut table = lock(&self.table);
+            let Some((Some(active), _)) = table.active.get_mut(&id) else { continue };
             let Some(delivery) = active.start.source.take(&active.waker) else { continue };
             let message = active.encode(delivery, memory).map_err(|reason| active.notification(None, Some(reason)));
             drop(table);
-            self.ready.ids().push_back(id);
+            lock(&self.ready.ids).push_back(id);
             return Some(message.unwrap_or_else(|last| {
                 self.remove(id);
                 last
@@ -230,9 +178,8 @@ impl Subscriptions {
 
     /// Ends all subscriptions and returns their last messages.
     pub(super) fn end(&self) -> Vec<Outgoing> {
-        let mut table = self.lock();
-        table.loans.clear();
-        let all = std::mem::take(&mut table.active).into_values().flatten();
+        let mut table = lock(&self.table);
+        let all = std::mem::take(&mut table.active).into_values().filter_map(|(active, _)| active);
         all.map(|active| active.notification(None, Some("stopping"))).collect()
     }
 }
@@ -244,7 +191,7 @@ mod tests {
     #[test]
     fn new_or_slow_watcher_gets_the_newest_answer_whole() {
         let (table, memory) = (Subscriptions::default(), Share::of(&smt_api::memory::Memory::new(1 << 20, 1)));
-        let id = table.reserve(&Pool::new(1), Client { ip: [127, 0, 0, 1].into(), is_free: true }).unwrap();
+        let id = table.reserve(1, &memory).unwrap();
         let (sink, source) = smt_api::EventSink::new(1, memory.clone());
         table.start(Start { id, topic: Topic::Answer, wants_patches: true, source });
         for (numbers, patch) in [(3..4, patch::whole(&[3])), (4..5, vec![9]), (5..8, patch::whole(&[7]))] {
@@ -258,21 +205,13 @@ mod tests {
     }
 
     #[test]
-    fn many_connections_share_a_pool_and_each_keeps_its_guaranteed_subscriptions() {
-        let pool = Pool { free: Arc::new(Semaphore::new(400)), ..Pool::new(100) };
-        let fill = |address: u8| {
-            let (table, client) =
-                (Subscriptions::default(), Client { ip: [192, 0, 2, address].into(), is_free: false });
-            let ids: Vec<u64> = std::iter::from_fn(|| table.reserve(&pool, client).ok()).collect();
-            (table, ids)
-        };
-        let connections = [1, 1, 1, 2, 3, 4, 5, 6].map(fill);
-        assert_eq!(connections.each_ref().map(|(_, ids)| ids.len()), [100, 8, 4, 100, 100, 100, 16, 4]);
-
-        let [(first, ids), (second, _), ..] = &connections;
-        assert!(ids.iter().take(3).all(|id| first.remove(*id)));
-        assert_eq!(fill(7).1.len(), GUARANTEED + 3);
-        second.end();
-        assert_eq!(fill(7).1.len(), GUARANTEED + 3 + 4);
+    fn subscriptions_take_their_clients_memory_until_they_end() {
+        let memory = smt_api::memory::Memory::new(1 << 20, 0);
+        let (table, share) = (Subscriptions::default(), Share::of(&memory));
+        let ids: Vec<u64> = std::iter::from_fn(|| table.reserve(1_000, &share).ok()).collect();
+        assert!((10..100).contains(&ids.len()) && memory.used() == ids.len() * SUBSCRIPTION_BYTES);
+        assert!(table.remove(ids[0]) && table.reserve(1_000, &share).is_ok());
+        table.end();
+        assert_eq!(memory.used(), 0);
     }
 }

@@ -1,9 +1,9 @@
 //! Decodes bodies from untrusted clients, for the fuzz targets (`node/fuzz`).
 
-use super::dispatch::{decode, unknown_method};
+use super::dispatch::unknown_method;
 use super::request::{self, Request};
-use serde_json::Value;
 use serde_json::value::RawValue;
+use smt_api::check::decode;
 use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::{for_each_method, schema};
@@ -11,7 +11,7 @@ use smt_api::{for_each_method, schema};
 macro_rules! readers {
     (
         backend {
-            $($name:literal, $def:ident, $call:ident, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
+            $($name:literal, $def:ident, $call:ident, $home:ident $(($field:ident))?, $forwarding:ident, $needs:ident, $params:ty => $reply:ty,
               $permission:ident, $audience:ident, $cost:literal, $per_item:expr, $errors:expr, $summary:literal;)*
         }
         server { $($ignored:tt)* }
@@ -43,8 +43,8 @@ pub fn body(body: &[u8]) -> Result<usize, RpcError> {
     };
     for call in &calls {
         let call = call.as_ref().ok_or_else(|| strange("no call".to_owned()))?;
-        let method = call.method.as_ref().and_then(Value::as_str).ok_or_else(|| strange("no method".to_owned()))?;
-        read_params(method, call.params.map_or("{}", RawValue::get))?;
+        let method = request::string(call.method).ok_or_else(|| strange("no method".to_owned()))?;
+        read_params(&method, call.params.map_or("{}", RawValue::get))?;
     }
     Ok(calls.len())
 }

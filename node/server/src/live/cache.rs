@@ -3,7 +3,8 @@
 //! Writes do not touch the cache. Instead, a reader checks in the journal of its own state that nothing has changed which the getter read.
 //! So it gets exactly the answer that running the getter would give.
 
-use super::{Query, lock};
+use super::Query;
+use crate::lock;
 use smt_ledger::objects::{Journal, Queried};
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -3,7 +3,7 @@
 //! Single keys are indexed by themselves, and ranges by their object. So a write looks once at each waiter that has read one of its keys,
 //! or a range of the same object. Other waiters cost nothing.
 
-use super::lock;
+use crate::lock;
 use smt_api::error::RpcError;
 use smt_ledger::objects::{Journal, ReadSet};
 use smt_types::Address;

@@ -1,9 +1,11 @@
 //! The watchers of each getter and its arguments.
 //!
-//! They share one [`Watch`], whose memory is charged to the oldest of them that can afford it. Watchers with a login begin in the anonymous
+//! They share one [`Watch`], whose memory and time are charged to the oldest of them that can afford it. Watchers with a login begin in the anonymous
 //! watch too, and are dismissed from it when the getter asks for its caller.
 
-use super::{Query, lock};
+use super::Query;
+use crate::clients::Payer;
+use crate::{context, lock};
 use smt_api::memory::Charge;
 use smt_api::subscription::{EventSink, Version};
 use std::collections::{BTreeMap, HashMap};
@@ -28,7 +30,7 @@ pub(crate) struct Watch {
 #[derive(Default)]
 struct Watchers {
     /// Numbered in the order in which they have joined.
-    sinks: BTreeMap<u64, EventSink>,
+    sinks: BTreeMap<u64, (EventSink, Payer)>,
     /// Tells those with a login to move to a watch of their own.
     logged_in: BTreeMap<u64, oneshot::Sender<()>>,
     issued: u64,
@@ -55,7 +57,7 @@ impl Watches {
         let mut watchers = lock(&watch.watchers);
         let number = watchers.issued;
         watchers.issued = number.saturating_add(1);
-        watchers.sinks.insert(number, sink);
+        watchers.sinks.insert(number, (sink, context::payer()));
         watchers.logged_in.extend(dismissal.map(|dismissal| (number, dismissal)));
         if number > 0 {
             watch.joined.notify_one();
@@ -71,7 +73,7 @@ impl Watchers {
             return charge.shrink(bytes);
         }
         self.payer = None;
-        self.payer = self.sinks.iter().find_map(|(number, sink)| Some((*number, sink.hold(bytes)?)));
+        self.payer = self.sinks.iter().find_map(|(number, (sink, _))| Some((*number, sink.hold(bytes)?)));
     }
 }
 
@@ -79,6 +81,11 @@ impl Watch {
     /// The number that the next watcher gets.
     pub(crate) fn issued(&self) -> u64 {
         lock(&self.watchers).issued
+    }
+
+    /// Who pays for the next run of the getter; `None` if all watchers have overdrawn their budgets.
+    pub(crate) fn payer(&self) -> Option<Payer> {
+        lock(&self.watchers).sinks.values().map(|(_, payer)| payer).find(|payer| payer.overdraft().is_none()).cloned()
     }
 
     /// Sets the memory that the watch takes. Watchers that cannot afford it in their turn lose their subscription.
@@ -98,7 +105,7 @@ impl Watch {
 
     /// Sends an answer to the watchers with these numbers.
     pub(crate) fn send(&self, to: Range<u64>, ordinal: u64, version: &Arc<Version>) {
-        lock(&self.watchers).sinks.range(to).for_each(|(_, sink)| sink.send_answer(ordinal, version.clone()));
+        lock(&self.watchers).sinks.range(to).for_each(|(_, (sink, _))| sink.send_answer(ordinal, version.clone()));
     }
 }
 

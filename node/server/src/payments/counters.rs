@@ -1,9 +1,7 @@
-//! Totals and gauges of a replica, for load tests and monitoring.
+//! Counts submitted payments and their refusals, for load tests and monitoring.
 
-use crate::payments::accounts::Local;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::schema::{Counters, RefusedCount, Submitted};
-use smt_api::wire::Decimal;
+use smt_api::schema::Submitted;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
@@ -46,33 +44,5 @@ impl Tally {
             let count = totals.refused.entry(kind).or_default();
             *count = count.saturating_add(1);
         }
-    }
-}
-
-impl Local {
-    /// Totals and gauges.
-    pub(crate) async fn counters(&self) -> Result<Counters, RpcError> {
-        let asked = self.handle.ask(|replica, _| (replica.queued(), replica.live(), replica.contested()));
-        let (pool, (live_batches, live_payments), contested) = asked.await?;
-        let store = self.handle.store().counters();
-        let payments = self.handle.payments();
-        let (received, refused) = self.tally.read();
-        let gauge = |count: usize| Decimal(u64::try_from(count).unwrap_or(u64::MAX));
-        Ok(Counters {
-            synced_commits: Decimal(store.synced_commits),
-            buffered_commits: Decimal(store.buffered_commits),
-            bytes_written: Decimal(store.bytes_written),
-            pool: gauge(pool),
-            live_batches: gauge(live_batches),
-            live_payments: gauge(live_payments),
-            contested_slots: gauge(contested),
-            payments_received: Decimal(received),
-            payments_refused: refused
-                .into_iter()
-                .map(|(kind, count)| RefusedCount { kind: kind.word().to_owned(), count: Decimal(count) })
-                .collect(),
-            waiting: gauge(payments.waiting()),
-            unchecked: gauge(payments.unchecked()),
-        })
     }
 }

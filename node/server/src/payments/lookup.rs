@@ -1,15 +1,23 @@
-//! Looks up payments of this shard by id, with one query to the core and one read per batch.
+//! Looks up payments by id. Those of this shard take one query to the core and one read per batch, and others a search.
 
+use super::accounts::Accounts;
 use crate::convert::{self, hex32};
-use crate::payments::accounts::Local;
+use crate::forwarder::{Forwarder, Request};
+use crate::node::{self, Node};
 use crate::payments::batches::Batches;
+use crate::proofs::paths::Paths;
+use crate::proofs::store::ProofStore;
 use smt_api::error::{ErrorKind, RpcError};
+use smt_api::methods::GetTransaction;
 use smt_api::schema;
 use smt_api::stage::{Stage, core_stage, end_stage, rank};
-use smt_api::wire::Decimal;
+use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::{Reject, archive};
-use smt_types::{Digest, Epoch, PaymentId, SignedPayment};
+use smt_ledger::history::{SeqProof, StoredHistory};
+use smt_replica::peers::forwarded::CREDITED;
+use smt_types::{Canonical as _, Digest, Epoch, PaymentId, SignedPayment};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// What this replica knows about a payment.
 enum Known {
@@ -23,12 +31,127 @@ enum Known {
     GivenUp(Box<SignedPayment>, Reject),
 }
 
-impl Local {
+/// Which other nodes are asked for a payment.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Search {
+    /// One replica of each shard. That finds all recent payments, and is cheap enough to repeat.
+    EachShard,
+    /// Also every connected replica, if the first ones have deleted old payments or never had them.
+    EveryReplica,
+}
+
+/// Finds payments.
+pub(crate) struct Lookup {
+    pub(crate) node: Node,
+    pub(crate) forwarder: Arc<Forwarder>,
+    pub(crate) proofs: Arc<ProofStore>,
+    pub(crate) paths: Arc<Paths>,
+    pub(crate) accounts: Arc<Accounts>,
+}
+
+impl Lookup {
+    /// A payment's record, from this node or from those that `search` names.
+    pub(crate) async fn find(&self, id: Hex32, search: Search) -> Result<schema::Transaction, RpcError> {
+        let params = &schema::ById { id };
+        let mut failure = match self.node.guard::<GetTransaction>(self.get_transaction(params.clone())).await {
+            Err(error) if error.kind == ErrorKind::Pruned => error,
+            Err(error) if matches!(error.kind, ErrorKind::UnknownTransaction | ErrorKind::Behind) => {
+                let text = format!("no shard knows payment {id}{}", self.forwarder.homes.caveat());
+                RpcError::new(ErrorKind::UnknownTransaction, text)
+            }
+            answer => return answer,
+        };
+        // A node that does not answer may have the payment, and one that has deleted payments may have had it.
+        let worse = |failure: RpcError, error: RpcError| match error.kind {
+            ErrorKind::Pruned if failure.kind == ErrorKind::UnknownTransaction => error,
+            ErrorKind::Pruned | ErrorKind::UnknownTransaction => failure,
+            _ => error,
+        };
+        // The search includes the own shard, because another replica may know more than this node.
+        let ask = |shard| async move {
+            self.forwarder
+                .forward::<GetTransaction>(shard, params)
+                .await
+                .inspect(|_| self.forwarder.homes.note(&id.0, shard))
+        };
+        match self.forwarder.search(self.forwarder.homes.of(&id.0), |shard| Box::pin(ask(shard))).await {
+            Ok(found) => return Ok(found),
+            Err(errors) => failure = errors.into_iter().fold(failure, worse),
+        }
+        if failure.kind == ErrorKind::Pruned && search == Search::EveryReplica {
+            for node in self.node.view.peer_book.among(self.node.handle.swarm().connected()).into_keys() {
+                match self.forwarder.ask_replica(node, &Request::of::<GetTransaction>(params)).await {
+                    Ok(found) => return Ok(found),
+                    Err(error) => failure = worse(failure, error),
+                }
+            }
+        }
+        Err(failure)
+    }
+
+    /// The same, with the epoch of the payment's credit.
+    pub(crate) async fn find_with_credit(&self, id: Hex32, search: Search) -> Result<schema::Transaction, RpcError> {
+        let mut found = self.find(id, search).await?;
+        if found.credited_epoch.is_none() && rank(found.stage) >= rank(Stage::Final) {
+            let epoch = match self.node.shard(&found.payee_shard)? {
+                shard if self.node.is_in(shard) => self.accounts.credited_epoch(&id.into()).await.map(|epoch| epoch.0),
+                // The payer's side is known even if the payee's shard does not answer.
+                shard => self.forwarder.ask_shard(shard, &Request::query(CREDITED, &id)).await.unwrap_or_default(),
+            };
+            found.credited_epoch = epoch.map(Decimal);
+        }
+        if found.credited_epoch.is_some() && found.stage != Stage::Proven {
+            found.stage = Stage::Credited;
+        }
+        Ok(found)
+    }
+
+    pub(crate) async fn get_transactions(&self, params: schema::ByIds) -> Result<schema::Transactions, RpcError> {
+        let ids: Vec<PaymentId> = params.ids.into_iter().map(PaymentId::from).collect();
+        Ok(schema::Transactions { transactions: self.transactions(&ids).await? })
+    }
+
+    /// Proves what took the seq of a payment of this shard, with a certified header. So a wallet need not trust a node which claims that the
+    /// payment will never be applied.
+    ///
+    /// # Errors
+    /// [`ErrorKind::NotYet`] if no cut has decided the slot, [`ErrorKind::Pruned`] if its epoch was deleted.
+    pub(crate) async fn get_seq_proof(&self, params: schema::ById) -> Result<schema::SeqProof, RpcError> {
+        let id: PaymentId = params.id.into();
+        let asked = self.node.ask(move |replica, disk| replica.joined(disk, &id).or_else(|| archive::void(disk, &id)));
+        let Some((batch, index, taken)) = asked.await? else {
+            // Either the payment is known, or this returns the proper error.
+            self.transaction(&id).await?;
+            return Err(RpcError::new(ErrorKind::NotYet, "no cut has settled the payment's slot yet"));
+        };
+        let (certified, parts) = self.node.at_certified(move |replica| Some(replica.ledger().parts())).await?;
+        let header = &certified.header;
+        let prove = || {
+            let reader = self.node.committed();
+            let (batch, _) = archive::batch(&reader, &batch)?;
+            let slot = batch.payments.get(usize::from(index))?.payment.slot();
+            let history = StoredHistory::new(&reader, header.epoch);
+            let proof = SeqProof { parts, slot: self.paths.transactions_of(taken)?.prove(&slot, &history).ok()? };
+            // Rows may be missing if this node has not executed the epoch itself.
+            proof.verify(header, &slot).is_ok().then_some(proof)
+        };
+        let missing =
+            || RpcError::new(ErrorKind::Pruned, "this node has deleted data needed to prove what took the seq");
+        let proof = tokio::task::block_in_place(prove).ok_or_else(missing)?;
+        Ok(schema::SeqProof {
+            shard: header.shard.into(),
+            epoch: Decimal(header.epoch.0),
+            header: HexBytes(header.to_bytes()),
+            signatures: convert::signatures(&certified),
+            proof: HexBytes(proof.to_bytes()),
+        })
+    }
+
     pub(crate) async fn get_transaction(&self, params: schema::ById) -> Result<schema::Transaction, RpcError> {
         let found = self.transaction(&params.id.into()).await?;
         // Only what is settled stays true. Any other payment may have become final elsewhere.
         if rank(found.stage) < rank(Stage::Final) || found.stage == Stage::Expired {
-            self.check_fresh()?;
+            self.node.check_fresh()?;
         }
         Ok(found)
     }
@@ -36,20 +159,20 @@ impl Local {
     /// Looks up one payment of this shard.
     pub(crate) async fn transaction(&self, id: &PaymentId) -> Result<schema::Transaction, RpcError> {
         let found = self.transactions(&[*id]).await?.into_iter().next().flatten();
-        found.ok_or_else(|| self.unknown(id))
+        found.ok_or_else(|| self.node.unknown(id))
     }
 
     /// Looks up payments of this shard. Returns them in the order of `ids`, `None` for unknown ones.
-    pub(crate) async fn transactions(&self, ids: &[PaymentId]) -> Result<Vec<Option<schema::Transaction>>, RpcError> {
-        let reader = self.committed();
+    async fn transactions(&self, ids: &[PaymentId]) -> Result<Vec<Option<schema::Transaction>>, RpcError> {
+        let reader = self.node.committed();
         let stored = ids.iter().filter_map(|id| {
             let joined = archive::payment(&reader, id).map(Known::Joined);
             Some((*id, joined.or_else(|| archive::void(&reader, id).map(Known::Void))?))
         });
-        let mut known: BTreeMap<PaymentId, Known> = crate::payments::accounts::reading(ids.len(), || stored.collect());
+        let mut known: BTreeMap<PaymentId, Known> = node::reading(ids.len(), || stored.collect());
         let open: BTreeSet<PaymentId> = ids.iter().filter(|id| !known.contains_key(id)).copied().collect();
         if !open.is_empty() {
-            let found = self.handle.ask(move |replica, disk| {
+            let found = self.node.ask(move |replica, disk| {
                 let mut live = replica.find_payments(&open);
                 let each = open.into_iter().filter_map(|id| {
                     // It is in a cut whose rows are not written yet. Its batch may still be live.
@@ -68,7 +191,7 @@ impl Local {
             known.extend(found.await?);
             let open = ids.iter().filter(|id| !known.contains_key(id));
             let given_up = |id: &PaymentId| {
-                let (signed, reject) = self.handle.events.given_up(id)?;
+                let (signed, reject) = self.node.handle.events.given_up(id)?;
                 Some((*id, Known::GivenUp(Box::new(signed), reject)))
             };
             known.extend(open.filter_map(given_up).collect::<Vec<_>>());
@@ -76,7 +199,7 @@ impl Local {
         let (mut batches, mut certified) = (Batches::default(), BTreeMap::new());
         let each = ids.iter().map(|id| self.record(id, known.get(id)?, &mut batches, &mut certified));
         let mut found: Vec<Option<schema::Transaction>> = tokio::task::block_in_place(|| each.collect());
-        let first = self.pruned();
+        let first = self.node.pruned();
         for (id, found) in ids.iter().zip(&mut found) {
             let is_old = |known: &Known| matches!(known, Known::Joined((_, _, epoch)) if *epoch < first);
             if known.get(id).is_some_and(is_old) {
@@ -97,19 +220,20 @@ impl Local {
             Known::Live(signed, position, stage) => (signed.as_ref().clone(), *position, *stage, None),
             Known::GivenUp(signed, reject) => (signed.as_ref().clone(), None, end_stage(reject), None),
             Known::Void((digest, index, epoch)) => {
-                let signed = batches.get(&self.committed(), digest)?.batch.payments.get(usize::from(*index))?.clone();
+                let signed =
+                    batches.get(&self.node.committed(), digest)?.batch.payments.get(usize::from(*index))?.clone();
                 (signed, Some((*digest, *index)), Stage::Void, Some(*epoch))
             }
             Known::Joined((digest, index, epoch)) => {
-                let batch = &batches.get(&self.committed(), digest)?.batch;
+                let batch = &batches.get(&self.node.committed(), digest)?.batch;
                 let signed = batch.payments.get(usize::from(*index))?.clone();
-                let here = self.handle.node().shard;
+                let here = self.node.id().shard;
                 // Old headers are deleted. Later headers build on them, so they were certified.
-                let reader = self.committed();
+                let reader = self.node.committed();
                 let read = || *epoch < archive::thinned(&reader) || archive::header(&reader, here, *epoch).is_some();
                 let certified = *certified.entry(*epoch).or_insert_with(read);
                 let stage = match certified {
-                    _ if self.proven_epoch() >= Some(*epoch) => Stage::Proven,
+                    _ if self.proofs.proven_epoch() >= Some(*epoch) => Stage::Proven,
                     true => Stage::Snapshotted,
                     false => Stage::Final,
                 };
@@ -117,7 +241,7 @@ impl Local {
             }
         };
         let record =
-            position.and_then(|(digest, index)| Some((digest, index, batches.get(&self.committed(), &digest)?)));
+            position.and_then(|(digest, index)| Some((digest, index, batches.get(&self.node.committed(), &digest)?)));
         let is_void = stage == Stage::Void;
         let reason = match known {
             // If the seq of a waiting payment is used, another payment has used it.
@@ -132,16 +256,16 @@ impl Local {
             number: Decimal(record.batch.header.number.0),
             index: u32::from(*index),
         });
-        let quorum = self.quorum();
+        let quorum = self.node.quorum();
         let of_receipt =
             || record.filter(|_| is_final).and_then(|(_, index, record)| record.final_epoch(index, quorum));
         let epoch = joined.or_else(of_receipt);
-        let level = self.view.genesis.level;
+        let level = self.node.level();
         let payment = &signed.payment;
-        let local_payee = payment.payee.shard(level) == self.handle.node().shard;
+        let local_payee = payment.payee.shard(level) == self.node.id().shard;
         Some(schema::Transaction {
             id: (*id).into(),
-            payment: convert::payment_fields(&signed, self.view.hrp()),
+            payment: convert::payment_fields(&signed, self.node.view.hrp()),
             stage,
             shard: payment.payer.address().shard(level).into(),
             payee_shard: payment.payee.shard(level).into(),

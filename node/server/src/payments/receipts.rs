@@ -1,18 +1,26 @@
 //! Receipts of final payments. For many payments of a batch, the batch and its applied records are read once.
 //!
-//! Within the node and between replicas a receipt has no hand-overs. It gets them when it leaves for a client ([`Local::for_client`]).
+//! Within the node and between replicas a receipt has no hand-overs. It gets them when it leaves for a client ([`Receipts::for_client`]).
 
-use crate::payments::accounts::Local;
-use crate::payments::batches::Batches;
+use crate::context::{self, after};
+use crate::forwarder::{Forwarder, Request};
+use crate::node::{self, Node};
+use crate::payments::batches::{Batches, Fresh};
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::schema::ByIds;
+use smt_api::schema::{ById, ByIds, ReceiptReply};
 use smt_api::wire::HexBytes;
 use smt_consensus::archive;
 use smt_consensus::timeouts::Wait;
 use smt_replica::peers::forwarded::RECEIPTS;
 use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
 use smt_types::{Bounded, Canonical, Digest, Epoch, PaymentId, Slot};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, timeout_at};
+
+/// Longest wait for receipts of payments that are already in a cut.
+const RECEIPT_WAIT: Duration = Duration::from_secs(1);
 
 /// Maximum number of ids per request to another replica, so that the receipts fit into one answer.
 const NEAR_MAX: usize = 256;
@@ -32,20 +40,30 @@ fn not_yet(id: &PaymentId) -> RpcError {
     RpcError::new(ErrorKind::NotYet, text)
 }
 
-impl Local {
+/// Builds the receipts of this shard's payments.
+pub(crate) struct Receipts {
+    node: Node,
+    forwarder: Arc<Forwarder>,
+    fresh: Fresh,
+}
+
+impl Receipts {
+    pub(crate) fn new(node: Node, forwarder: Arc<Forwarder>) -> Receipts {
+        Receipts { node, forwarder, fresh: Fresh::new() }
+    }
+
     /// The positions of payments in batches, in a cut or live. The outer `Option` tells whether the payment is known.
     async fn positions_of(&self, wanted: &[Wanted]) -> Result<Vec<Option<Option<(Digest, u16)>>>, RpcError> {
-        let reader = self.committed();
+        let reader = self.node.committed();
         let stored = wanted
             .iter()
             .map(|payment| archive::payment(&reader, &payment.id).map(|(digest, index, _)| Some((digest, index))));
-        let mut positions: Vec<Option<Option<(Digest, u16)>>> =
-            crate::payments::accounts::reading(wanted.len(), || stored.collect());
+        let mut positions: Vec<Option<Option<(Digest, u16)>>> = node::reading(wanted.len(), || stored.collect());
         let open: Vec<Wanted> = positions.iter().zip(wanted).filter(|(p, _)| p.is_none()).map(|(_, w)| *w).collect();
         if open.is_empty() {
             return Ok(positions);
         }
-        let found = self.handle.ask(move |replica, disk| {
+        let found = self.node.ask(move |replica, disk| {
             let blind: BTreeSet<PaymentId> = open.iter().filter(|w| w.slot.is_none()).map(|w| w.id).collect();
             let mut seen = if blind.is_empty() { BTreeMap::new() } else { replica.find_payments(&blind) };
             let position = |payment: &Wanted| {
@@ -67,17 +85,17 @@ impl Local {
     }
 
     /// Receipts of this shard's payments from this replica's own records.
-    pub(crate) async fn receipts(&self, wanted: &[Wanted]) -> Vec<Result<Receipt, RpcError>> {
+    async fn receipts(&self, wanted: &[Wanted]) -> Vec<Result<Receipt, RpcError>> {
         let positions = match self.positions_of(wanted).await {
             Ok(positions) => positions,
             Err(error) => return wanted.iter().map(|_| Err(error.clone())).collect(),
         };
-        let quorum = self.quorum();
+        let quorum = self.node.quorum();
         let mut batches = Batches::default();
         let each = wanted.iter().zip(positions).map(|(Wanted { id, .. }, position)| {
-            let (digest, index) = position.ok_or_else(|| self.unknown(id))?.ok_or_else(|| not_yet(id))?;
-            let missing = || if self.first_kept() == Epoch(0) { not_yet(id) } else { self.unknown(id) };
-            let record = batches.get(&self.committed(), &digest).ok_or_else(missing)?;
+            let (digest, index) = position.ok_or_else(|| self.node.unknown(id))?.ok_or_else(|| not_yet(id))?;
+            let missing = || if self.node.first_kept() == Epoch(0) { not_yet(id) } else { self.node.unknown(id) };
+            let record = batches.get(&self.node.committed(), &digest).ok_or_else(missing)?;
             record.receipt(index, quorum).ok_or_else(|| not_yet(id))
         });
         // A thousand receipts take some milliseconds of reading and hashing.
@@ -85,9 +103,9 @@ impl Local {
     }
 
     /// Receipts of final payments. If this replica was offline and lacks signatures, asks other replicas of the shard.
-    pub(crate) async fn receipts_here_or_near(&self, wanted: &[Wanted]) -> Vec<Result<Receipt, RpcError>> {
+    async fn receipts_here_or_near(&self, wanted: &[Wanted]) -> Vec<Result<Receipt, RpcError>> {
         let mut receipts = self.receipts(wanted).await;
-        for (node, _) in self.view.peer_book.of_shard(self.handle.node().shard) {
+        for (node, _) in self.node.view.peer_book.of_shard(self.node.id().shard) {
             let is_lacking = |receipt: &Result<Receipt, RpcError>| {
                 receipt.as_ref().is_err_and(|error| matches!(error.kind, ErrorKind::NotYet | ErrorKind::Pruned))
             };
@@ -98,7 +116,8 @@ impl Local {
             }
             for part in lacking.chunks(NEAR_MAX) {
                 let ids = part.iter().filter_map(|at| wanted.get(*at)).map(|payment| payment.id.into()).collect();
-                let asked = self.ask_replica(node, RECEIPTS, &ByIds { ids }, self.handle.timeout(Wait::Receipts)).await;
+                let request = Request::query(RECEIPTS, &ByIds { ids }).within(self.node.handle.timeout(Wait::Receipts));
+                let asked = self.forwarder.ask_replica(node, &request).await;
                 let Ok(found) = asked as Result<Vec<Option<HexBytes>>, RpcError> else { break };
                 for (at, bytes) in part.iter().zip(found) {
                     let receipt = bytes.and_then(|bytes| Receipt::from_bytes(&bytes.0, MAX_RECEIPT_BYTES).ok());
@@ -116,7 +135,7 @@ impl Local {
 
     /// A receipt with the hand-overs up to its committee, and the one that has closed that. `None` if its committee is not known here yet.
     pub(crate) fn for_client(&self, receipt: &Receipt) -> Option<Receipt> {
-        let succession = self.view.roster.of(receipt.header.shard)?;
+        let succession = self.node.view.roster.of(receipt.header.shard)?;
         let before = succession.committees().position(|committee| committee.digest() == receipt.header.committee)?;
         // A liar among the signers may have named an epoch after the closing. With that hand-over the receipt would be invalid.
         let latest = receipt.applied.iter().map(|part| part.open_epoch).max()?;
@@ -126,9 +145,50 @@ impl Local {
     }
 
     /// The receipt of one payment for a client, from this or another replica of the shard.
-    pub(crate) async fn receipt_of(&self, id: &PaymentId) -> Result<Receipt, RpcError> {
-        let receipts = self.receipts_here_or_near(&[Wanted { id: *id, slot: None }]).await;
-        let receipt = receipts.into_iter().next().unwrap_or_else(|| Err(self.unknown(id)))?;
-        self.for_client(&receipt).ok_or_else(|| not_yet(id))
+    pub(crate) async fn get_receipt(&self, params: ById) -> Result<ReceiptReply, RpcError> {
+        let id = params.id.into();
+        let receipts = self.receipts_here_or_near(&[Wanted { id, slot: None }]).await;
+        let receipt = receipts.into_iter().next().unwrap_or_else(|| Err(self.node.unknown(&id)))?;
+        Ok(ReceiptReply { receipt: HexBytes(self.for_client(&receipt).ok_or_else(|| not_yet(&id))?.to_bytes()) })
+    }
+
+    /// Answers another replica's [`RECEIPTS`].
+    pub(crate) async fn for_replica(&self, params: ByIds) -> Vec<Option<HexBytes>> {
+        let wanted: Vec<_> = params.ids.into_iter().map(|id| Wanted { id: id.into(), slot: None }).collect();
+        self.receipts(&wanted).await.into_iter().map(|receipt| Some(HexBytes(receipt.ok()?.to_bytes()))).collect()
+    }
+
+    /// The receipts of payments that have just become final, each with its position if that is known. Those that cannot be had within a
+    /// second, or before the deadline, are left out.
+    pub(super) async fn of_final(&self, finals: Vec<(Wanted, Option<(Digest, u16)>)>) -> HashMap<PaymentId, Receipt> {
+        let (mut receipts, mut lacking) = (HashMap::new(), Vec::new());
+        node::reading(finals.len(), || {
+            for (payment, position) in finals {
+                match position
+                    .and_then(|position| self.fresh.receipt(&self.node.committed(), position, self.node.quorum()))
+                {
+                    Some(receipt) => drop(receipts.insert(payment.id, receipt)),
+                    None => lacking.push(payment),
+                }
+            }
+        });
+        // A cut may be decided before the last signature of a receipt has arrived.
+        let (mut records, enough) =
+            (self.node.handle.events.late_records(), context::deadline().min(after(RECEIPT_WAIT)));
+        while !lacking.is_empty() {
+            let found = self.receipts_here_or_near(&lacking).await;
+            for (payment, receipt) in std::mem::take(&mut lacking).into_iter().zip(found) {
+                match receipt {
+                    Ok(receipt) => drop(receipts.insert(payment.id, receipt)),
+                    Err(error) if error.kind == ErrorKind::NotYet => lacking.push(payment),
+                    Err(_) => {}
+                }
+            }
+            let is_over = lacking.is_empty() || Instant::now() >= enough;
+            if is_over || !matches!(timeout_at(enough, records.changed()).await, Ok(Ok(()))) {
+                break;
+            }
+        }
+        receipts
     }
 }

@@ -3,10 +3,10 @@
 //! A prover may use any endpoint, which forwards its requests into the triangle. From there a proof spreads to the triangle's other nodes:
 //! every two seconds, a node asks one random replica of each of its triangles what that has. So its load grows only with the height.
 
-use crate::forwarder::shuffle::shuffled;
-use crate::forwarder::witnesses::Enough;
-use crate::live::lock;
-use crate::payments::accounts::Local;
+use super::store::ProofStore;
+use crate::context;
+use crate::forwarder::{Enough, Forwarder, Request, shuffled};
+use crate::node::Node;
 use futures::future::join_all;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{GetTriangleProof, MethodDef, SubmitTriangleProof};
@@ -27,8 +27,8 @@ use tracing::debug;
 
 /// Interval between requests.
 const ASK: Duration = Duration::from_secs(2);
-/// Time limit for an answer.
-const ANSWER: Duration = Duration::from_secs(3);
+/// Time limit for a prover's request. It may have to pass over dead shards, each of which takes seconds to dial.
+const PROVER: Duration = Duration::from_secs(12);
 /// Time limit for fetching all that one replica offers.
 const PULL: Duration = Duration::from_secs(20);
 /// Shards of a triangle that a node turns to. If none of them answers, the triangle counts as silent.
@@ -39,33 +39,46 @@ const WITNESSES: usize = 2;
 /// The roots of a triangle's proofs, each with its rounds, oldest first.
 type Listing = Vec<(Hex32, Vec<u64>)>;
 
-impl Local {
+/// Serves provers, and keeps this node's proofs up to date.
+pub(crate) struct ProofExchange {
+    node: Node,
+    forwarder: Arc<Forwarder>,
+    store: Arc<ProofStore>,
+    /// Locked while a proof is verified or stored. Anybody can submit proofs, so they get one thread together.
+    turn: tokio::sync::Mutex<()>,
+}
+
+impl ProofExchange {
+    pub(crate) fn new(node: Node, forwarder: Arc<Forwarder>, store: Arc<ProofStore>) -> ProofExchange {
+        ProofExchange { node, forwarder, store, turn: tokio::sync::Mutex::default() }
+    }
+
     /// Answers a prover, from this node's proofs or those of a replica in the triangle.
     pub(crate) async fn serve_prover(&self, params: TriangleProofQuery) -> Result<schema::TriangleProof, RpcError> {
-        let triangle = self.provable(&params.triangle)?;
-        if is_in(&self.handle.node().shard, &triangle) {
+        let triangle = self.store.provable(&params.triangle)?;
+        if is_in(&self.node.id().shard, &triangle) {
             return self.get_triangle_proof(params).await;
         }
         // A prover knows the genesis only of its `Step`s, so it could not tell a `Join` of another network.
-        let (tiling, origin) = (self.held()?.tiling(), self.view.network.genesis_root(triangle).unwrap_or_default());
+        let (tiling, origin) =
+            (self.store.held()?.tiling(), self.node.view.network.genesis_root(triangle).unwrap_or_default());
         let check = |wire: schema::TriangleProof| {
             (tiling.is_step(triangle) || RoundProof::from_wire(&wire, tiling, triangle, Some(origin)).is_ok())
                 .then_some(wire)
         };
-        self.forward_into::<GetTriangleProof>(triangle, &params, check).await
+        context::within(PROVER, self.forward_into::<GetTriangleProof>(triangle, &params, check)).await
     }
 
     /// Accepts or forwards a prover's proof, and counts it. A follower always forwards it, because nobody asks a follower for proofs.
     pub(crate) async fn take_from_prover(&self, wire: schema::TriangleProof) -> Result<SubmittedProof, RpcError> {
-        let (node, triangle) = (self.handle.node(), self.provable(&wire.triangle)?);
+        let (node, triangle) = (self.node.id(), self.store.provable(&wire.triangle)?);
         let reply = if is_in(&node.shard, &triangle) && !node.is_follower() {
-            self.submit_triangle_proof(wire).await?
+            context::within(PROVER, self.submit_triangle_proof(wire)).await?
         } else {
-            self.forward_into::<SubmitTriangleProof>(triangle, &wire, Some).await?
+            context::within(PROVER, self.forward_into::<SubmitTriangleProof>(triangle, &wire, Some)).await?
         };
         if reply.accepted {
-            let mut submitted = lock(&self.proven.submitted);
-            *submitted = (submitted.0.saturating_add(1), Some(self.view.clock.now()));
+            self.store.count_submitted();
         }
         Ok(reply)
     }
@@ -74,14 +87,14 @@ impl Local {
         &self,
         params: TriangleProofQuery,
     ) -> Result<schema::TriangleProof, RpcError> {
-        let triangle = self.provable(&params.triangle)?;
-        let found = self.held()?.get(triangle, params.round.map_or(u64::MAX, |round| round.0)).cloned();
+        let triangle = self.store.provable(&params.triangle)?;
+        let found = self.store.held()?.get(triangle, params.round.map_or(u64::MAX, |round| round.0)).cloned();
         let none = || RpcError::new(ErrorKind::NotYet, format!("this node has no proof of triangle {triangle} yet"));
         Ok(found.ok_or_else(none)?.to_wire())
     }
 
     pub(crate) async fn submit_triangle_proof(&self, wire: schema::TriangleProof) -> Result<SubmittedProof, RpcError> {
-        let accepted = match self.in_turn(|| self.check_proof(&wire)).await? {
+        let accepted = match self.in_turn(|| self.store.check_proof(&wire)).await? {
             Some(checked) => self.confirm_and_keep(&checked).await?,
             None => false,
         };
@@ -90,8 +103,8 @@ impl Local {
 
     /// Answers another node's [`PROVEN`].
     pub(crate) fn list_proofs(&self, triangle: &ShardWord) -> Result<Listing, RpcError> {
-        let (triangle, mut listing) = (self.provable(triangle)?, Listing::new());
-        for held in self.held()?.all(triangle) {
+        let (triangle, mut listing) = (self.store.provable(triangle)?, Listing::new());
+        for held in self.store.held()?.all(triangle) {
             match listing.last_mut() {
                 Some((root, rounds)) if root.0 == *held.root().as_bytes() => rounds.push(held.round),
                 _ => listing.push((Hex32(*held.root().as_bytes()), vec![held.round])),
@@ -101,12 +114,12 @@ impl Local {
     }
 
     async fn in_turn<T>(&self, work: impl FnOnce() -> T) -> T {
-        let _turn = self.proven.turn.lock().await;
+        let _turn = self.turn.lock().await;
         block_in_place(work)
     }
 
     async fn confirm_and_keep(&self, checked: &RoundProof) -> Result<bool, RpcError> {
-        let own = self.handle.node().shard;
+        let own = self.node.id().shard;
         let others: Vec<&TriangleProof> = checked.parts().iter().filter(|part| !is_in(&own, &part.triangle)).collect();
         // Both at once: with dead shards in each, the prover would give up first.
         let requests: Vec<_> = others.iter().map(|part| self.is_confirmed(checked, part)).collect();
@@ -118,20 +131,21 @@ impl Local {
                 return Err(RpcError::new(ErrorKind::NotYet, text));
             }
         }
-        self.in_turn(|| self.keep_proof(checked)).await
+        self.in_turn(|| self.store.keep_proof(checked)).await
     }
 
     /// Whether the replicas in a part of a `Join` have that part's proof. Without this check, a stranger could join a proof that they have
     /// never seen or have refused. They could not accept any proof above it.
     async fn is_confirmed(&self, join: &RoundProof, part: &TriangleProof) -> Result<bool, RpcError> {
-        let (round, word) = (self.held()?.round_of(join), ShardWord::from(part.triangle));
+        let (round, word) = (self.store.held()?.round_of(join), ShardWord::from(part.triangle));
+        let request = || Request::query(PROVEN, &word);
         let has_it = |listing: Listing| {
             listing.iter().any(|(root, rounds)| root.0 == *part.claim.root.as_bytes() && rounds.contains(&round))
         };
         let (contacts, mut confirming, mut is_denied) = (self.contacts(part.triangle), Vec::new(), false);
         for shard in self.connected_first(contacts.clone()) {
-            let Ok(listing) = self.ask_shard::<_, Listing>(shard, PROVEN, &word, ANSWER).await else {
-                self.reach_all(&contacts).await;
+            let Ok(listing) = self.forwarder.ask_shard::<Listing>(shard, &request()).await else {
+                self.forwarder.reach_all(&contacts).await;
                 continue;
             };
             if has_it(listing) {
@@ -144,19 +158,19 @@ impl Local {
             }
         }
         // A triangle that is down stands with the proof that was last joined.
-        let is_unchanged = self.held()?.get(join.triangle(), round).is_none_or(|held| held.has_part(&part.claim));
+        let is_unchanged = self.store.held()?.get(join.triangle(), round).is_none_or(|held| held.has_part(&part.claim));
         if is_unchanged && !is_denied {
             return Ok(true);
         }
         // The other shards may be down or lie, but one replica's word is not enough.
         let Some(&shard) = confirming.first() else { return Ok(false) };
         let check = |listing: Listing| has_it(listing).then_some(());
-        Ok(self.ask_witnesses(shard, PROVEN, &word, ANSWER, Enough::OneHonest, check).await?.has_enough())
+        Ok(self.forwarder.ask_witnesses(shard, &request(), Enough::OneHonest, check).await?.has_enough())
     }
 
     /// Some shards from all over a triangle. The first is at this node's own place in it, which spreads the load.
     fn contacts(&self, triangle: ShardAddress) -> Vec<ShardAddress> {
-        let own = self.handle.node().shard;
+        let own = self.node.id().shard;
         let shards: Vec<ShardAddress> = triangle.shards(own.level()).collect();
         let from_own_place = shards.iter().cycle().skip(own.index() as usize).take(shards.len());
         from_own_place.step_by(shards.len().div_ceil(CONTACTS).max(1)).copied().collect()
@@ -165,17 +179,12 @@ impl Local {
     /// Each attempt to connect to a dead shard takes seconds. With fewer than two connected shards the order stays, or a single liar would
     /// always come first.
     fn connected_first(&self, mut shards: Vec<ShardAddress>) -> Vec<ShardAddress> {
-        let connected = self.view.peer_book.among(self.handle.swarm().connected());
+        let connected = self.node.view.peer_book.among(self.node.handle.swarm().connected());
         let is_connected = |shard: &ShardAddress| connected.keys().any(|node| node.shard == *shard);
         if shards.iter().filter(|shard| is_connected(shard)).count() >= WITNESSES {
             shards.sort_by_key(|shard| !is_connected(shard));
         }
         shards
-    }
-
-    /// Connects to several shards at once. One after another, the dead shards of a triangle would outlast any request.
-    async fn reach_all(&self, shards: &[ShardAddress]) {
-        join_all(shards.iter().map(|shard| self.handle.visits.reach(*shard))).await;
     }
 
     async fn forward_into<M: MethodDef>(
@@ -186,8 +195,8 @@ impl Local {
     ) -> Result<M::Reply, RpcError> {
         let contacts = self.contacts(triangle);
         for shard in self.connected_first(shuffled(contacts.clone()).collect()) {
-            match self.forward_checked::<M, _>(shard, params, ANSWER, &check).await {
-                Err(error) if error.kind == ErrorKind::ShardUnavailable => self.reach_all(&contacts).await,
+            match self.forwarder.forward_checked::<M, _>(shard, params, &check).await {
+                Err(error) if error.kind == ErrorKind::ShardUnavailable => self.forwarder.reach_all(&contacts).await,
                 answer => return answer,
             }
         }
@@ -196,8 +205,8 @@ impl Local {
 
     /// A random connected replica in a triangle. Few connections leave the triangle of the own `Step`, so such a triangle is drawn first.
     fn neighbour(&self, triangle: ShardAddress) -> Option<NodeId> {
-        let step_level = self.held().ok()?.tiling().step_level();
-        let connected = self.view.peer_book.among(self.handle.swarm().connected());
+        let step_level = self.store.held().ok()?.tiling().step_level();
+        let connected = self.node.view.peer_book.among(self.node.handle.swarm().connected());
         let mut by_step: BTreeMap<_, Vec<NodeId>> = BTreeMap::new();
         for node in connected.into_keys().filter(|node| is_in(&node.shard, &triangle)) {
             by_step.entry(node.shard.prefix(step_level)).or_default().push(node);
@@ -207,7 +216,8 @@ impl Local {
 
     /// Fetches the proofs of a triangle that `other` has and this node lacks.
     async fn pull(&self, other: NodeId, triangle: ShardAddress) -> Result<(), RpcError> {
-        let listing: Listing = self.ask_replica(other, PROVEN, &ShardWord::from(triangle), ANSWER).await?;
+        let listing: Listing =
+            self.forwarder.ask_replica(other, &Request::query(PROVEN, &ShardWord::from(triangle))).await?;
         let listed = listing.iter().flat_map(|(root, rounds)| rounds.iter().map(|round| (root.0, *round)));
         let listed: Vec<_> = listed.take(ROUNDS_MAX).collect();
         for (root, round) in listed.into_iter().rev() {
@@ -223,31 +233,31 @@ impl Local {
     }
 
     async fn pull_one(&self, other: NodeId, triangle: ShardAddress, round: u64, root: Field) -> Result<(), RpcError> {
-        if !self.held()?.lacks(triangle, round, &root) {
+        if !self.store.held()?.lacks(triangle, round, &root) {
             return Ok(());
         }
-        let known = self.held()?.all(triangle).find(|held| held.root() == root).map(|held| held.in_round(round));
+        let known = self.store.held()?.all(triangle).find(|held| held.root() == root).map(|held| held.in_round(round));
         if let Some(known) = known {
             return self.confirm_and_keep(&known).await.map(drop);
         }
         let query = TriangleProofQuery { triangle: triangle.into(), round: Some(Decimal(round)) };
-        let wire = self.ask_replica(other, GetTriangleProof::NAME, &query, ANSWER).await?;
+        let wire = self.forwarder.ask_replica(other, &Request::of::<GetTriangleProof>(&query)).await?;
         self.submit_triangle_proof(wire).await.map(drop)
     }
-}
 
-/// Asks others for newer proofs until the task is aborted.
-pub(crate) async fn keep_up(local: Arc<Local>) {
-    tokio::time::sleep(ASK).await;
-    let Ok(triangles) = block_in_place(|| local.held().map(|held| held.triangles())) else { return };
-    loop {
-        for &triangle in &triangles {
-            if let Some(other) = local.neighbour(triangle)
-                && let Ok(Err(error)) = tokio::time::timeout(PULL, local.pull(other, triangle)).await
-            {
-                debug!(%other, %triangle, %error, "cannot get a proof");
-            }
-        }
+    /// Asks others for newer proofs until the task is aborted.
+    pub(crate) async fn keep_up(self: Arc<Self>) {
         tokio::time::sleep(ASK).await;
+        let Ok(triangles) = block_in_place(|| self.store.held().map(|held| held.triangles())) else { return };
+        loop {
+            for &triangle in &triangles {
+                if let Some(other) = self.neighbour(triangle)
+                    && let Ok(Err(error)) = tokio::time::timeout(PULL, self.pull(other, triangle)).await
+                {
+                    debug!(%other, %triangle, %error, "cannot get a proof");
+                }
+            }
+            tokio::time::sleep(ASK).await;
+        }
     }
 }

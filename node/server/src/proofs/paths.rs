@@ -1,46 +1,96 @@
-//! Serves paths from the newest global proof into this shard's state.
+//! Proves parts of this shard's state: with its newest certified header, and with the newest global proof.
 
-use crate::live::lock;
-use crate::payments::accounts::Local;
+use super::store::ProofStore;
+use crate::convert;
+use crate::lock;
+use crate::node::Node;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
-use smt_api::wire::{Decimal, HexBytes};
+use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_consensus::archive;
 use smt_ledger::history::{StoredHistory, Transactions};
 use smt_ledger::{CutTrie, light};
 use smt_proofs::Top;
+use smt_types::header::CertifiedHeader;
 use smt_types::{Address, Canonical as _, Epoch, PaymentId};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
+
+fn proof_reply(
+    address: AddressText,
+    certified: &CertifiedHeader,
+    proof: Vec<u8>,
+    light: Option<Vec<u8>>,
+) -> schema::Proof {
+    schema::Proof {
+        address,
+        shard: certified.header.shard.into(),
+        epoch: Decimal(certified.header.epoch.0),
+        header: HexBytes(certified.header.to_bytes()),
+        signatures: convert::signatures(certified),
+        proof: HexBytes(proof),
+        light: light.map(HexBytes),
+    }
+}
 
 fn place(top: &Top) -> light::Place {
     light::Place { header: top.header.clone(), siblings: top.siblings.clone() }
 }
 
-impl Local {
+/// Makes proofs, and keeps what the last ones were made from.
+pub(crate) struct Paths {
+    node: Node,
+    store: Arc<ProofStore>,
+    /// The shard's accounts in the proven cut, with its epoch.
+    accounts: Mutex<Option<(Epoch, Arc<CutTrie>)>>,
+    transactions: Mutex<Option<Arc<Transactions>>>,
+}
+
+impl Paths {
+    pub(crate) fn new(node: Node, store: Arc<ProofStore>) -> Paths {
+        Paths { node, store, accounts: Mutex::default(), transactions: Mutex::default() }
+    }
+
+    /// An account with its proof in the newest cut that has a certified header.
+    pub(crate) async fn get_proof(&self, params: schema::ByAddress) -> Result<schema::Proof, RpcError> {
+        let address = self.node.address(&params.address)?;
+        let (certified, proof) =
+            self.node.at_certified(move |replica| replica.ledger().account_proof(&address)).await?;
+        Ok(proof_reply(params.address, &certified, proof.to_bytes(), self.light(address).await))
+    }
+
+    /// A value of an object's state with its proof in the newest cut that has a certified header.
+    pub(crate) async fn object_proof(&self, params: schema::ObjectProofQuery) -> Result<schema::Proof, RpcError> {
+        let (object, key) = (self.node.address(&params.object)?, params.key.0.clone());
+        let prove =
+            self.node.at_certified(move |replica| replica.ledger().object_proof(replica.decided(), &object, &key));
+        let (certified, proof) = prove.await?;
+        Ok(proof_reply(params.object, &certified, proof.to_bytes(), self.light_object(object, params.key.0).await))
+    }
+
     pub(crate) async fn get_state_parts(
         &self,
         params: schema::StatePartsQuery,
     ) -> Result<schema::StatePartsReply, RpcError> {
         let epoch = Epoch(params.epoch.0);
-        let parts = self.handle.ask(move |replica, _| replica.ledger().parts_at(epoch)).await?;
+        let parts = self.node.ask(move |replica, _| replica.ledger().parts_at(epoch)).await?;
         Ok(schema::StatePartsReply { parts: parts.map(|parts| HexBytes(parts.to_bytes())) })
     }
 
     /// The newest proof with an account's path; `None` if the proven cut is no longer in memory.
-    pub(crate) async fn light(&self, address: Address) -> Option<Vec<u8>> {
-        let top = self.top().ok()?;
-        let (file, place, epoch) = (self.proof_file(&top).ok()?, place(&top), top.header.epoch);
+    async fn light(&self, address: Address) -> Option<Vec<u8>> {
+        let top = self.store.top().ok()?;
+        let (file, place, epoch) = (self.store.proof_file(&top).ok()?, place(&top), top.header.epoch);
         let trie = self.accounts_at(epoch).await?;
         let path = light::account(&place, &address, &trie.account_proof(&address), &trie.sums(&address))?;
         Some([file, path].concat())
     }
 
     /// The newest proof with the path of a value in an object's state; `None` if the state of the proven cut is no longer known.
-    pub(crate) async fn light_object(&self, object: Address, key: Vec<u8>) -> Option<Vec<u8>> {
-        let top = self.top().ok()?;
-        let (file, place, epoch) = (self.proof_file(&top).ok()?, place(&top), top.header.epoch);
+    async fn light_object(&self, object: Address, key: Vec<u8>) -> Option<Vec<u8>> {
+        let top = self.store.top().ok()?;
+        let (file, place, epoch) = (self.store.proof_file(&top).ok()?, place(&top), top.header.epoch);
         let asked = key.clone();
-        let proof = self.handle.ask(move |replica, _| replica.ledger().object_proof(epoch, &object, &asked));
+        let proof = self.node.ask(move |replica, _| replica.ledger().object_proof(epoch, &object, &asked));
         let path = light::object(&place, &object, &key, &proof.await.ok()??)?;
         Some([file, path].concat())
     }
@@ -51,11 +101,13 @@ impl Local {
     /// [`ErrorKind::NotYet`] if no proof covers its epoch, or the proven cut is no longer in memory.
     pub(crate) async fn get_payment_proof(&self, params: schema::ById) -> Result<schema::PaymentProof, RpcError> {
         let id: PaymentId = params.id.into();
+        if archive::void(&self.node.committed(), &id).is_some() {
+            return Err(RpcError::new(ErrorKind::SlotVoid, "the payment's slot is void: it will never be applied"));
+        }
         let not_yet = |text: &str| RpcError::new(ErrorKind::NotYet, text);
-        let top = self.top()?;
-        let (file, place, proven) = (self.proof_file(&top)?, place(&top), top.header.epoch);
-        let asked =
-            self.handle.ask(move |replica, disk| (replica.joined(disk, &id), replica.ledger().parts_at(proven)));
+        let top = self.store.top()?;
+        let (file, place, proven) = (self.store.proof_file(&top)?, place(&top), top.header.epoch);
+        let asked = self.node.ask(move |replica, disk| (replica.joined(disk, &id), replica.ledger().parts_at(proven)));
         let (joined, parts) = asked.await?;
         let (batch, index, epoch) = joined
             .filter(|(_, _, epoch)| *epoch <= proven)
@@ -64,7 +116,7 @@ impl Local {
             not_yet("this node no longer has the state of the newest proof; try again after the next proof")
         })?;
         let path = || {
-            let reader = self.committed();
+            let reader = self.node.committed();
             let (batch, _) = archive::batch(&reader, &batch)?;
             let payment = batch.payments.get(usize::from(index))?;
             let transactions = self.transactions_of(epoch)?;
@@ -81,22 +133,22 @@ impl Local {
     /// The transactions of an epoch. The last result is cached, since a caller may ask for several payments of an
     /// epoch. One epoch is read at a time, because that takes up to a tenth of a second.
     pub(crate) fn transactions_of(&self, epoch: Epoch) -> Option<Arc<Transactions>> {
-        let mut last = lock(&self.proven.transactions);
+        let mut last = lock(&self.transactions);
         if let Some(kept) = last.as_ref().filter(|kept| kept.epoch() == epoch) {
             return Some(kept.clone());
         }
-        let found = Arc::new(Transactions::stored(epoch, &self.committed())?);
+        let found = Arc::new(Transactions::stored(epoch, &self.node.committed())?);
         *last = Some(found.clone());
         Some(found)
     }
 
     async fn accounts_at(&self, epoch: Epoch) -> Option<Arc<CutTrie>> {
-        if let Some((_, trie)) = lock(&self.proven.accounts).as_ref().filter(|(kept, _)| *kept == epoch) {
+        if let Some((_, trie)) = lock(&self.accounts).as_ref().filter(|(kept, _)| *kept == epoch) {
             return Some(trie.clone());
         }
-        let accounts = self.handle.ask(move |replica, _| replica.ledger().accounts_at(epoch)).await.ok()??;
+        let accounts = self.node.ask(move |replica, _| replica.ledger().accounts_at(epoch)).await.ok()??;
         let trie = Arc::new(tokio::task::block_in_place(|| accounts.build()).ok()?);
-        *lock(&self.proven.accounts) = Some((epoch, trie.clone()));
+        *lock(&self.accounts) = Some((epoch, trie.clone()));
         Some(trie)
     }
 }

@@ -1,10 +1,10 @@
 //! Verifies and stores the proofs of this node's triangles.
 //!
 //! [`Held`] decides which proofs are kept. This module adds what needs keys or the store: the proof must verify, and no header in it may
-//! contradict what the node knows ([`Local::check_header`]). The newest global proof is stored in a file, with the proofs below it.
+//! contradict what the node knows ([`ProofStore::check_header`]). The newest global proof is stored in a file, with the proofs below it.
 
-use crate::live::lock;
-use crate::payments::accounts::Local;
+use crate::lock;
+use crate::node::Node;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::wire::{Decimal, HexBytes, ShardWord};
@@ -12,8 +12,6 @@ use smt_base::durable;
 use smt_consensus::archive;
 use smt_consensus::verify::Refused;
 use smt_genesis::{LightKey, NetworkKey};
-use smt_ledger::CutTrie;
-use smt_ledger::history::Transactions;
 use smt_proofs::{Held, Refusal, RoundProof, Rounds, Top};
 use smt_types::claim::{Tiling, TriangleProof};
 use smt_types::{Epoch, ShardAddress, SnapshotHeader};
@@ -31,20 +29,15 @@ const FILE_BYTES_MAX: usize = 1 << 20;
 const SILENT_EPOCHS: u64 = 10;
 const SILENCE_US_MIN: u64 = 10_000_000;
 
-/// The proofs and what belongs to them.
-#[derive(Debug, Default)]
-pub(crate) struct Proven {
+/// The proofs that this node holds.
+pub(crate) struct ProofStore {
+    node: Node,
     /// `None` on a network without proofs.
     held: OnceLock<Option<Mutex<Held>>>,
     light_key: OnceLock<Option<LightKey>>,
     origin: OnceLock<Origin>,
-    /// Locked while a proof is verified or stored. Anybody can submit proofs, so they get one thread together.
-    pub(crate) turn: tokio::sync::Mutex<()>,
     /// How many proofs were accepted from provers, and when the last one was.
-    pub(crate) submitted: Mutex<(u64, Option<u64>)>,
-    /// The shard's accounts in the proven cut, with its epoch.
-    pub(crate) accounts: Mutex<Option<(Epoch, Arc<CutTrie>)>>,
-    pub(crate) transactions: Mutex<Option<Arc<Transactions>>>,
+    submitted: Mutex<(u64, Option<u64>)>,
 }
 
 fn without_proofs() -> RpcError {
@@ -56,27 +49,38 @@ fn refused(refusal: Refusal) -> RpcError {
     RpcError::new(if may_pass { ErrorKind::NotYet } else { ErrorKind::InvalidParams }, refusal.to_string())
 }
 
-impl Local {
+impl ProofStore {
+    pub(crate) fn new(node: Node) -> ProofStore {
+        let (held, light_key, origin, submitted) = Default::default();
+        ProofStore { node, held, light_key, origin, submitted }
+    }
+
+    /// Counts a proof that was accepted from a prover.
+    pub(super) fn count_submitted(&self) {
+        let mut submitted = lock(&self.submitted);
+        *submitted = (submitted.0.saturating_add(1), Some(self.node.view.clock.now()));
+    }
+
     /// `None` on a network without proofs. Checking a network's own key takes far too long to do it for each request.
     pub(crate) fn light_key(&self) -> Option<&LightKey> {
         // With an invalid key there would be no genesis hash and no replica.
-        self.proven.light_key.get_or_init(|| LightKey::of(&self.view.genesis).ok().flatten()).as_ref()
+        self.light_key.get_or_init(|| LightKey::of(&self.node.view.genesis).ok().flatten()).as_ref()
     }
 
     pub(crate) fn held(&self) -> Result<MutexGuard<'_, Held>, RpcError> {
         let empty = || {
-            let genesis = &self.view.genesis;
+            let genesis = &self.node.view.genesis;
             self.light_key()?;
             let tiling = Tiling::new(genesis.level, genesis.committees.first()?.len())?;
-            let rounds = Rounds::new(tiling, self.handle.folded().end_us(1));
-            let (shard, network) = (self.handle.node().shard, &self.view.network);
+            let rounds = Rounds::new(tiling, self.node.handle.folded().end_us(1));
+            let (shard, network) = (self.node.id().shard, &self.node.view.network);
             Held::new(shard, tiling, rounds, &network.genesis_headers, &network.genesis_tree).map(Mutex::new)
         };
-        self.proven.held.get_or_init(empty).as_ref().map(lock).ok_or_else(without_proofs)
+        self.held.get_or_init(empty).as_ref().map(lock).ok_or_else(without_proofs)
     }
 
     fn keys(&self) -> Result<&Keys, RpcError> {
-        let key = self.view.proof_key.get_or_init(|| NetworkKey::of(&self.view.genesis).ok().flatten());
+        let key = self.node.view.proof_key.get_or_init(|| NetworkKey::of(&self.node.view.genesis).ok().flatten());
         key.as_ref().map(|key| &key.keys).ok_or_else(without_proofs)
     }
 
@@ -87,17 +91,17 @@ impl Local {
 
     /// The newest epoch of this shard that is proven.
     pub(crate) fn proven_epoch(&self) -> Option<Epoch> {
-        Some(lock(self.proven.held.get()?.as_ref()?).top()?.header.epoch)
+        Some(lock(self.held.get()?.as_ref()?).top()?.header.epoch)
     }
 
     /// A global proof as light clients read it.
     pub(crate) fn proof_file(&self, top: &Top) -> Result<Vec<u8>, RpcError> {
         let keys = self.keys()?;
-        let origin = self.proven.origin.get_or_init(|| Origin {
-            network: self.view.genesis.network,
-            file: self.view.genesis.file_digest(),
+        let origin = self.origin.get_or_init(|| Origin {
+            network: self.node.view.genesis.network,
+            file: self.node.view.genesis.file_digest(),
             global_root: top.global.proof.claim.origin,
-            supply: self.view.network.supply,
+            supply: self.node.view.network.supply,
             keys: keys.hash(),
             tiling: keys.tiling(),
         });
@@ -105,7 +109,7 @@ impl Local {
         origin.proof_file(&top.global.proof).ok_or_else(unfit)
     }
 
-    pub(crate) fn global_proof(&self) -> Result<schema::GlobalProof, RpcError> {
+    pub(crate) async fn get_global_proof(&self, _: schema::Empty) -> Result<schema::GlobalProof, RpcError> {
         let top = self.top()?;
         Ok(schema::GlobalProof {
             epochs: Decimal(top.global.proof.claim.epochs),
@@ -113,20 +117,20 @@ impl Local {
         })
     }
 
-    pub(crate) fn proof_status(&self) -> schema::ProofStatus {
-        let (top, (submitted, submitted_us)) = (self.top().ok(), *lock(&self.proven.submitted));
+    pub(crate) async fn get_proof_status(&self, _: schema::Empty) -> Result<schema::ProofStatus, RpcError> {
+        let (top, (submitted, submitted_us)) = (self.top().ok(), *lock(&self.submitted));
         let claim = top.as_ref().map(|top| &top.global.proof.claim);
-        schema::ProofStatus {
+        Ok(schema::ProofStatus {
             reason: top.is_none().then(|| self.why_no_proof()),
             epochs: claim.map(|claim| Decimal(claim.epochs)),
             time_us: claim.map(|claim| claim.oldest_us).filter(|time| *time > 0).map(Decimal),
             submitted: Decimal(submitted),
             submitted_us: submitted_us.map(Decimal),
-        }
+        })
     }
 
     fn why_no_proof(&self) -> String {
-        match self.view.about.prover.get() {
+        match self.node.view.about.prover.get() {
             Some(Ok(())) => {
                 "A prover was started with this network, and has not finished its first proof yet.".to_owned()
             }
@@ -160,7 +164,7 @@ impl Local {
         let origin = self.held()?.origin(triangle).map_err(refused)?;
         let offered = RoundProof::from_wire(wire, keys.tiling(), triangle, Some(origin))
             .map_err(|error| RpcError::new(ErrorKind::InvalidParams, error.to_string()))?;
-        if !self.held()?.wants(&offered, self.view.clock.now()).map_err(refused)? {
+        if !self.held()?.wants(&offered, self.node.view.clock.now()).map_err(refused)? {
             return Ok(None);
         }
         // The parts' origins hash to the triangle's, which was just compared with genesis.
@@ -178,7 +182,7 @@ impl Local {
 
     /// Keeps a checked proof, unless a newer one has come meanwhile. Returns whether it does.
     pub(crate) fn keep_proof(&self, checked: &RoundProof) -> Result<bool, RpcError> {
-        let is_taken = self.held()?.take(checked, self.view.clock.now()).map_err(refused)?;
+        let is_taken = self.held()?.take(checked, self.node.view.clock.now()).map_err(refused)?;
         if is_taken && checked.triangle() == ShardAddress::ROOT {
             let top = self.top()?;
             let path: Vec<_> = top.lower.iter().chain([&top.global]).map(RoundProof::to_wire).collect();
@@ -203,10 +207,10 @@ impl Local {
             );
             Err(RpcError::new(ErrorKind::InvalidParams, text))
         };
-        if let Some(seen) = self.certified(shard, epoch) {
+        if let Some(seen) = self.node.certified(shard, epoch) {
             return if seen.header == *header { Ok(()) } else { contradicts() };
         }
-        match archive::headers(&self.committed(), shard, epoch, 1).pop().map(|certified| certified.header) {
+        match archive::headers(&self.node.committed(), shard, epoch, 1).pop().map(|certified| certified.header) {
             Some(later)
                 if header.lamport > later.lamport || header.dense > later.dense || !header.levels.le(&later.levels) =>
             {
@@ -218,19 +222,19 @@ impl Local {
             }
             _ => {}
         }
-        let Some(succession) = self.view.roster.of(shard) else { return contradicts() };
+        let Some(succession) = self.node.view.roster.of(shard) else { return contradicts() };
         let last = succession.hand_over_after(epoch).map(|hand_over| &hand_over.header);
         if header.is_of(succession.at(epoch))
             && last.filter(|last| last.epoch == epoch) == header.is_closing().then_some(header)
         {
             return Ok(());
         }
-        if last.is_some() || matches!(self.view.roster.signer_of(header), Err(Refused::Closed(_))) {
+        if last.is_some() || matches!(self.node.view.roster.signer_of(header), Err(Refused::Closed(_))) {
             return contradicts();
         }
         // This makes the node ask the shard's replicas for their hand-overs.
-        for (node, _) in self.view.peer_book.all().into_iter().filter(|(node, _)| node.shard == shard) {
-            self.handle.refused(node, &Refused::Unknown("header"));
+        for (node, _) in self.node.view.peer_book.all().into_iter().filter(|(node, _)| node.shard == shard) {
+            self.node.handle.refused(node, &Refused::Unknown("header"));
         }
         let text = format!("this node does not know the committees that shard {shard} names in epoch {epoch} yet");
         Err(RpcError::new(ErrorKind::NotYet, text))
@@ -240,18 +244,19 @@ impl Local {
     /// not waited for, because nobody repeats its last header for a replica that has missed it. Nor is one whose time is far ahead,
     /// because its stamps do not show whether it is silent.
     fn expects_headers(&self, shard: ShardAddress) -> bool {
-        let node = self.handle.node();
+        let node = self.node.id();
         if shard == node.shard || node.is_follower() || shard.parent() != node.shard.parent() {
             return shard == node.shard;
         }
-        let epoch_us = u64::from(self.view.genesis.epoch_ms).saturating_mul(1_000);
+        let epoch_us = u64::from(self.node.view.genesis.epoch_ms).saturating_mul(1_000);
         let silence_us = epoch_us.saturating_mul(SILENT_EPOCHS).max(SILENCE_US_MIN);
-        let newest = archive::newest_of(&self.committed(), shard).and_then(|epoch| self.certified(shard, epoch));
-        newest.is_some_and(|newest| self.view.clock.now().abs_diff(newest.header.dense.time_us) < silence_us)
+        let newest =
+            archive::newest_of(&self.node.committed(), shard).and_then(|epoch| self.node.certified(shard, epoch));
+        newest.is_some_and(|newest| self.node.view.clock.now().abs_diff(newest.header.dense.time_us) < silence_us)
     }
 
     fn proven_file(&self) -> PathBuf {
-        self.handle.store().dir().join(FILE)
+        self.node.handle.store().dir().join(FILE)
     }
 
     /// Reads the stored proofs.

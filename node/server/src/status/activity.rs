@@ -6,14 +6,16 @@
 mod merge;
 mod objects;
 
-use crate::forwarder::asking_order;
-use crate::payments::accounts::Local;
+use super::Status;
+use super::reused::Reused;
+use crate::forwarder::{Forwarder, Request};
+use crate::node::Node;
 use crate::payments::batches::Batches;
+use crate::payments::lookup::Lookup;
 use futures::future::join_all;
 use merge::merge;
 use smt_api::convert::address_text;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::methods::{GetActivity, MethodDef as _};
 use smt_api::schema::{self, Activity, ActivityQuery, ActivityStep, RecentPayment, ShardStatus, Timing};
 use smt_api::wire::Decimal;
 use smt_consensus::archive;
@@ -24,26 +26,40 @@ use smt_replica::recent::{STEP_US, step_starts};
 use smt_types::committee::MAX_REPLICAS;
 use smt_types::message::NodeId;
 use smt_types::{Digest, ReplicaIndex, ShardAddress};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::task::block_in_place;
 
 /// Time limit for another replica of the committee.
-const GATEWAY: Duration = Duration::from_millis(800);
-
-/// After this time a second replica of a shard is asked. Each may have to wait for [`GATEWAY`].
-const HEDGE: Duration = Duration::from_secs(1);
+pub(crate) const GATEWAY: Duration = Duration::from_millis(800);
 
 /// Time limit for a shard, after which it counts as silent.
 const SHARD: Duration = Duration::from_millis(2_500);
 
-impl Local {
+/// Collects the activity of this replica, of its shard and of the network, and keeps the last result of each.
+pub(crate) struct Monitor {
+    node: Node,
+    forwarder: Arc<Forwarder>,
+    lookup: Arc<Lookup>,
+    status: Arc<Status>,
+    gateway_activity: Reused<Activity>,
+    shard_activity: Reused<Result<Activity, RpcError>>,
+    network_activity: Reused<Activity>,
+}
+
+impl Monitor {
+    pub(crate) fn new(node: Node, forwarder: Arc<Forwarder>, lookup: Arc<Lookup>, status: Arc<Status>) -> Monitor {
+        let (gateway_activity, shard_activity, network_activity) = (Reused::new(), Reused::new(), Reused::new());
+        Monitor { node, forwarder, lookup, status, gateway_activity, shard_activity, network_activity }
+    }
+
     /// The activity of the own district. `of_shard` must give every viewer the same.
     pub(crate) async fn network_activity<F>(&self, of_shard: impl Fn(ShardAddress) -> F) -> Activity
     where
         F: Future<Output = Result<Activity, RpcError>>,
     {
         let collect = async {
-            let shards: Vec<_> = district(self.handle.node().shard).shards(self.view.genesis.level).collect();
+            let shards: Vec<_> = district(self.node.id().shard).shards(self.node.level()).collect();
             let answers = join_all(shards.iter().map(|shard| tokio::time::timeout(SHARD, of_shard(*shard)))).await;
             let (mut parts, mut statuses, mut silent) = (Vec::new(), Vec::new(), Vec::new());
             for (shard, answer) in shards.into_iter().zip(answers) {
@@ -55,28 +71,9 @@ impl Local {
                 statuses.extend(status.map(|status| ShardStatus { shard: shard.into(), ..status }));
                 parts.push(part);
             }
-            Activity { shards: statuses, silent, ..merge(parts, self.peers_time_us()) }
+            Activity { shards: statuses, silent, ..merge(parts, self.node.peers_time_us()) }
         };
         self.network_activity.get(collect).await
-    }
-
-    /// The `usual` answer for a shard, or the next replica's if that comes first. One that hangs stays connected, and must not silence its shard.
-    pub(crate) async fn hedge_activity(
-        &self,
-        shard: ShardAddress,
-        usual: impl Future<Output = Result<Activity, RpcError>>,
-    ) -> Result<Activity, RpcError> {
-        let second = async {
-            tokio::time::sleep(HEDGE).await;
-            let size = self.view.network.committee(shard)?.size();
-            let node = NodeId { shard, replica: asking_order(self.handle.node().replica, size).nth(1)? };
-            self.handle.visits.reach_another(node).await;
-            self.ask_replica(node, GetActivity::NAME, &ActivityQuery { shard: Some(shard.into()) }, SHARD).await.ok()
-        };
-        tokio::select! {
-            answer = usual => answer,
-            Some(answer) = second => Ok(answer),
-        }
     }
 
     /// The activity of this replica's shard.
@@ -85,32 +82,31 @@ impl Local {
     }
 
     async fn collect_activity(&self) -> Result<Activity, RpcError> {
-        let me = self.handle.node();
-        let asked = self.handle.ask(|replica, _| (replica.committee().clone(), replica.misbehaviour()));
+        let me = self.node.id();
+        let asked = self.node.ask(|replica, _| (replica.committee().clone(), replica.misbehaviour()));
         let (committee, evidence) = asked.await?;
         let others = committee.indices().filter(|replica| *replica != me.replica);
-        let answers = join_all(
-            others.map(|replica| self.ask_replica(NodeId { replica, ..me }, TIMED, &schema::Empty {}, GATEWAY)),
-        );
+        let request = Request::query(TIMED, &()).within(GATEWAY);
+        let answers = join_all(others.map(|replica| self.forwarder.ask_replica(NodeId { replica, ..me }, &request)));
         // They speak only of payments.
         let timed = |Activity { series, payments, .. }| Activity { series, payments, ..Activity::default() };
         let mut parts: Vec<Activity> = answers.await.into_iter().flatten().map(timed).collect();
-        let now_us = self.view.clock.now();
-        let live = self.handle.live_objects()?;
+        let now_us = self.node.view.clock.now();
+        let live = self.node.handle.live_objects()?;
         parts.extend([self.timed().await, self.rates(now_us)]);
-        parts.push(block_in_place(|| objects::list(self, &live, now_us)));
+        parts.push(block_in_place(|| objects::list(&self.node, &live, now_us)));
         Ok(Activity { shards: vec![self.shard_status(&live, evidence, now_us)], ..merge(parts, now_us) })
     }
 
     fn shard_status(&self, live: &LiveObjects, evidence: usize, now_us: u64) -> ShardStatus {
-        let (recent, last_us) = (&self.handle.events.recent, now_us.saturating_sub(STEP_US));
+        let (recent, last_us) = (&self.node.handle.events.recent, now_us.saturating_sub(STEP_US));
         let operations = recent.operations().step(last_us);
         let payments = recent.payments().step(last_us);
         ShardStatus {
-            shard: self.handle.node().shard.into(),
-            epoch: Decimal(self.handle.status().epoch),
-            readiness: self.signs().health().readiness,
-            connected: self.connected_replicas().into_iter().map(|replica| replica.0).collect(),
+            shard: self.node.id().shard.into(),
+            epoch: Decimal(self.node.handle.status().epoch),
+            readiness: self.status.signs().health().readiness,
+            connected: self.node.connected_replicas().into_iter().map(|replica| replica.0).collect(),
             payments: Decimal(payments.count),
             operations: Decimal(operations.count),
             fuel: Some(Decimal(operations.fuel)),
@@ -122,7 +118,8 @@ impl Local {
 
     /// The shard's rates since this replica has started.
     fn rates(&self, now_us: u64) -> Activity {
-        let (recent, started_us) = (&self.handle.events.recent, now_us.saturating_sub(self.handle.pulse().uptime_us));
+        let (recent, started_us) =
+            (&self.node.handle.events.recent, now_us.saturating_sub(self.node.handle.pulse().uptime_us));
         let series = step_starts(now_us).filter(|start| start.saturating_add(STEP_US) > started_us).map(|start| {
             let payments = Decimal(recent.payments().step(start).count);
             let operations = Decimal(recent.operations().step(start).count);
@@ -144,8 +141,8 @@ impl Local {
     }
 
     fn timed_steps(&self) -> Vec<ActivityStep> {
-        let steps = step_starts(self.view.clock.now()).filter_map(|start| {
-            let step = self.handle.events.recent.payments().step(start);
+        let steps = step_starts(self.node.view.clock.now()).filter_map(|start| {
+            let step = self.node.handle.events.recent.payments().step(start);
             Some(ActivityStep {
                 time_us: Decimal(start),
                 timed: Decimal(step.timed),
@@ -158,10 +155,10 @@ impl Local {
     }
 
     fn timed_payments(&self) -> Vec<RecentPayment> {
-        let newest = self.handle.events.recent.payments().newest();
-        let (mut batches, hrp) = (Batches::default(), self.view.hrp());
+        let newest = self.node.handle.events.recent.payments().newest();
+        let (mut batches, hrp) = (Batches::default(), self.node.view.hrp());
         let payments = newest.into_iter().filter_map(|timed| {
-            let batch = &batches.get(&self.committed(), &timed.batch)?.batch;
+            let batch = &batches.get(&self.node.committed(), &timed.batch)?.batch;
             let payment = &batch.payments.get(usize::from(timed.index))?.payment;
             Some(RecentPayment {
                 id: payment.id().into(),
@@ -177,20 +174,25 @@ impl Local {
     }
 
     pub(crate) async fn get_timing(&self, params: schema::ById) -> Result<Timing, RpcError> {
-        let Some(position) = self.transaction(&params.id.into()).await?.batch else { return Ok(Timing::default()) };
-        let stored = block_in_place(|| archive::batch(&self.committed(), &Digest(position.header.0)));
+        let Some(position) = self.lookup.transaction(&params.id.into()).await?.batch else {
+            return Ok(Timing::default());
+        };
+        let stored = block_in_place(|| archive::batch(&self.node.committed(), &Digest(position.header.0)));
         let (batch, _) =
             stored.ok_or_else(|| RpcError::new(ErrorKind::Pruned, "the payment's batch was deleted here"))?;
-        let gateway = NodeId { replica: ReplicaIndex(position.gateway), ..self.handle.node() };
-        let final_us = if gateway == self.handle.node() {
+        let gateway = NodeId { replica: ReplicaIndex(position.gateway), ..self.node.id() };
+        let final_us = if gateway == self.node.id() {
             self.time_to_final(&params)
         } else {
-            self.ask_replica(gateway, TIME_TO_FINAL, &params, GATEWAY).await.unwrap_or_default()
+            self.forwarder
+                .ask_replica(gateway, &Request::query(TIME_TO_FINAL, &params).within(GATEWAY))
+                .await
+                .unwrap_or_default()
         };
         Ok(Timing { time_us: Some(Decimal(batch.header.dense.time_us)), final_us })
     }
 
     pub(crate) fn time_to_final(&self, params: &schema::ById) -> Option<Decimal<u64>> {
-        self.handle.events.recent.payments().final_us(&params.id.into()).map(Decimal)
+        self.node.handle.events.recent.payments().final_us(&params.id.into()).map(Decimal)
     }
 }

@@ -1,24 +1,38 @@
 //! `smt_getGenesis`. No reply grows with the network: it has the committees of one district, or one part of a long file.
 
-use crate::payments::accounts::Local;
+use crate::node::Node;
+use crate::proofs::store::ProofStore;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::topology::district;
 use smt_types::genesis::GENESIS_PART_BYTES;
-use smt_types::{Canonical as _, Committee, ShardAddress};
+use smt_types::{Canonical as _, Committee, Digest, ShardAddress};
+use std::sync::{Arc, OnceLock};
 
-impl Local {
-    pub(crate) fn get_genesis(&self, params: &schema::GenesisQuery) -> Result<schema::GenesisReply, RpcError> {
-        let (genesis, network) = (&self.view.genesis, &self.view.network);
-        let (file, file_digest) = self.genesis_file.get_or_init(|| (genesis.to_bytes(), genesis.file_digest()));
-        let shards = self.listed_triangle(params)?.shards(genesis.level).filter(|_| params.offset.is_none());
+/// Serves the genesis.
+pub(crate) struct GenesisFile {
+    node: Node,
+    proofs: Arc<ProofStore>,
+    /// The file and its digest, once a client has asked.
+    file: OnceLock<(Vec<u8>, Digest)>,
+}
+
+impl GenesisFile {
+    pub(crate) fn new(node: Node, proofs: Arc<ProofStore>) -> GenesisFile {
+        GenesisFile { node, proofs, file: OnceLock::new() }
+    }
+
+    pub(crate) async fn get_genesis(&self, params: schema::GenesisQuery) -> Result<schema::GenesisReply, RpcError> {
+        let (genesis, network) = (&self.node.view.genesis, &self.node.view.network);
+        let (file, file_digest) = self.file.get_or_init(|| (genesis.to_bytes(), genesis.file_digest()));
+        let shards = self.listed_triangle(&params)?.shards(genesis.level).filter(|_| params.offset.is_none());
         let is_short = file.len() <= GENESIS_PART_BYTES;
-        let key = self.light_key();
+        let key = self.proofs.light_key();
         Ok(schema::GenesisReply {
-            hash: self.view.genesis_hash.into(),
+            hash: self.node.view.genesis_hash.into(),
             network: genesis.network.0,
-            address_prefix: self.view.hrp().as_str().to_owned(),
+            address_prefix: self.node.view.hrp().as_str().to_owned(),
             level: genesis.level,
             supply: Decimal(u128::from(network.supply.0)),
             shards: shards.filter_map(|shard| Some(listed(network.committee(shard)?))).collect(),
@@ -34,7 +48,7 @@ impl Local {
     }
 
     fn listed_triangle(&self, params: &schema::GenesisQuery) -> Result<ShardAddress, RpcError> {
-        let own = self.handle.node().shard;
+        let own = self.node.id().shard;
         let Some(word) = &params.triangle else { return Ok(district(own)) };
         let (least, most) = (district(own).level(), own.level());
         let found = word.0.parse().ok().filter(|triangle: &ShardAddress| (least..=most).contains(&triangle.level()));

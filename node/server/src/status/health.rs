@@ -1,14 +1,12 @@
 //! Derives a node's health from its state, with every reason why it is not ready.
 
 use crate::freshness::Behind;
+use crate::tasks::disk::DISK_FREE_BYTES_MIN;
 use smt_api::backend::Health;
 use smt_api::schema::Readiness;
 use smt_replica::Status;
 use smt_replica::gauges::Pulse;
 use smt_types::clock::MAX_DRIFT_US;
-
-/// A node warns when less disk space is free: soon its replica will pause.
-pub(crate) const DISK_FREE_BYTES_MIN: u64 = 2048 << 20;
 
 /// From this number of epochs behind its peers, a replica counts as catching up. One or two behind are normal.
 const BEHIND_MAX: u64 = 3;

@@ -1,31 +1,41 @@
-//! Reports the seats of this node's shard and their pending changes.
+//! Reports the seats of this node's shard, their pending changes, and the evidence against them.
 
-use crate::payments::accounts::Local;
+use crate::node::{Node, store_error};
 use smt_api::error::RpcError;
-use smt_api::schema::{Change, OwnApproval, Seat, SeatCandidate, Seats};
-use smt_api::wire::{Decimal, Hex32};
+use smt_api::schema::{self, Change, OwnApproval, Seat, SeatCandidate, Seats};
+use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::Replica;
 use smt_ledger::ShardLedger;
+use smt_replica::seat::SeatService;
+use smt_store::{Column, KeyRange, Order};
+use smt_types::evidence::Evidence;
 use smt_types::message::NodeId;
-use smt_types::{Reconfiguration, ReplicaIndex, ReplicaKeys, Rules};
+use smt_types::{Canonical as _, Digest, Reconfiguration, ReplicaIndex, ReplicaKeys, Rules};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-impl Local {
+/// Reports on the committee of this node's shard.
+pub(crate) struct Committee {
+    pub(crate) node: Node,
+    pub(crate) service: Arc<SeatService>,
+}
+
+impl Committee {
     /// The seats, and the changes that are under way.
-    pub(crate) async fn seats(&self) -> Result<Seats, RpcError> {
+    pub(crate) async fn get_seats(&self, _: schema::Empty) -> Result<Seats, RpcError> {
         // Before the reports are read: a client that sees that an approval is gone also sees the last report that has named it.
-        let approvals = self.seat_service.approvals().into_iter().map(|(approval, waits)| OwnApproval {
+        let approvals = self.service.approvals().into_iter().map(|(approval, waits)| OwnApproval {
             change: change(&approval.change),
             lapses: Decimal(approval.lapses.0),
             waits,
         });
-        let candidates = self.seat_service.candidates().into_iter().map(|candidate| SeatCandidate {
+        let candidates = self.service.candidates().into_iter().map(|candidate| SeatCandidate {
             replica: candidate.progress.node.replica.0,
             key: Hex32(*candidate.progress.key.as_bytes()),
             epoch: Decimal(candidate.progress.decided.0),
         });
         let (approvals, candidates) = (approvals.collect(), candidates.collect());
-        let asked = self.handle.ask(move |replica, _| {
+        let asked = self.node.ask(move |replica, _| {
             let committee = replica.committee();
             Seats {
                 shard: committee.shard().into(),
@@ -39,14 +49,35 @@ impl Local {
                 announced: replica.announced().map(change),
             }
         });
-        let (mut seats, evidence) = (asked.await?, self.get_evidence(smt_api::schema::Empty {}).await?.records);
+        let (mut seats, evidence) = (asked.await?, self.get_evidence(schema::Empty {}).await?.records);
         for seat in &mut seats.seats {
-            let node = NodeId { replica: ReplicaIndex(seat.replica), ..self.handle.node() };
-            seat.operator = self.view.about.operators.get(&node).filter(|_| seat.former.is_empty()).cloned();
+            let node = NodeId { replica: ReplicaIndex(seat.replica), ..self.node.id() };
+            seat.operator = self.node.view.about.operators.get(&node).filter(|_| seat.former.is_empty()).cloned();
             let against = evidence.iter().filter(|record| record.replica == seat.replica);
             seat.evidence = against.map(|record| record.kind.clone()).collect::<BTreeSet<_>>().into_iter().collect();
         }
         Ok(seats)
+    }
+
+    pub(crate) async fn get_evidence(&self, _: schema::Empty) -> Result<schema::Evidence, RpcError> {
+        let rows = self
+            .node
+            .handle
+            .store()
+            .scan(Column::Evidence, &KeyRange::all(), Order::Descending, 1000)
+            .map_err(store_error)?;
+        let records = rows.iter().filter_map(|(key, value)| {
+            let (evidence, replica) =
+                <(Evidence, ReplicaIndex)>::from_bytes(value, smt_types::message::MAX_MESSAGE_BYTES).ok()?;
+            Some(schema::EvidenceRecord {
+                id: Digest(<[u8; 32]>::try_from(key.as_slice()).ok()?).into(),
+                kind: evidence.kind().to_owned(),
+                shard: self.node.id().shard.into(),
+                replica: replica.0,
+                record: HexBytes(evidence.to_bytes()),
+            })
+        });
+        Ok(schema::Evidence { records: records.collect() })
     }
 }
 

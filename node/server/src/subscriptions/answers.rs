@@ -1,12 +1,14 @@
 //! Topic `answer`: one task runs a getter for all its watchers, and again when something changes that it has read.
 
+use crate::context::Context;
+use crate::feeds::Feeds;
+use crate::forwarder::{Forwarder, Request};
 use crate::getters::{self, Turn};
 use crate::live::Query;
-use crate::live::watches::{Watch, Watcher};
-use crate::objects::answer_of;
-use crate::payments::accounts::Local;
-use crate::router::QUESTION;
-use crate::viewer;
+use crate::live::watches::{Watch, Watcher, Watches};
+use crate::node::Node;
+use crate::objects::{Objects, answer_of};
+use crate::router::Router;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::ReadObject;
 use smt_api::subscription::{EventSink, Version};
@@ -16,7 +18,7 @@ use smt_replica::peers::forwarded::{EVALUATE, Evaluation};
 use smt_types::log::position_of;
 use smt_types::patch;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 use tokio::time::sleep;
@@ -30,6 +32,9 @@ const REMOTE_PAUSE: Duration = Duration::from_millis(50);
 
 /// How often a getter runs if it has read the time, or if the node was too busy for it.
 const TICK: Duration = Duration::from_secs(1);
+
+/// After these errors a getter runs again.
+const BUSY: [ErrorKind; 3] = [ErrorKind::Overloaded, ErrorKind::RateLimited, ErrorKind::Timeout];
 
 /// Longer answers are compared in their object's turn on the threads for getters.
 const COMPARED_AT_ONCE_BYTES: usize = 16 << 10;
@@ -49,9 +54,26 @@ struct Run {
     pause: Duration,
 }
 
-impl Local {
+/// Runs the getters that are watched here.
+pub(super) struct Answers {
+    node: Node,
+    forwarder: Arc<Forwarder>,
+    objects: Arc<Objects>,
+    feeds: Arc<Feeds>,
+    watches: Watches,
+    /// How often a watch has looked for a new answer.
+    pub(super) runs: AtomicUsize,
+}
+
+impl Answers {
+    pub(super) fn new(router: &Router) -> Answers {
+        let (node, forwarder) = (router.node.clone(), router.forwarder.clone());
+        let (objects, feeds) = (router.objects.clone(), router.feeds.clone());
+        Answers { node, forwarder, objects, feeds, watches: Watches::default(), runs: 0.into() }
+    }
+
     /// Sends the answer of a getter, and again whenever it has changed.
-    pub(crate) async fn follow_answer(self: Arc<Self>, query: Query, sink: EventSink) -> Result<(), RpcError> {
+    pub(super) async fn follow_answer(self: Arc<Self>, query: Query, sink: EventSink) -> Result<(), RpcError> {
         let Some(_arguments) = sink.hold(query.arguments.len()) else { return Ok(()) };
         let (dismissal, mut dismissed) = oneshot::channel();
         let shared = self.join_watch(query.anonymous(), sink.clone(), query.caller.map(|_| dismissal));
@@ -77,11 +99,10 @@ impl Local {
     ) -> Watcher<'_> {
         let watcher = self.watches.join(query, sink, dismissal);
         if watcher.is_first() {
-            let (local, watch) = (self.clone(), watcher.watch.clone());
+            let (answers, watch) = (self.clone(), watcher.watch.clone());
             let guard = watch.ended.clone().drop_guard();
-            self.handle.spawn(Box::pin(async move {
-                let serve = viewer::scope(watch.query.caller, Box::pin(local.serve_watch(&watch)));
-                if let Some(Err(error)) = watch.ended.run_until_cancelled(serve).await {
+            self.node.handle.spawn(Box::pin(async move {
+                if let Some(Err(error)) = watch.ended.run_until_cancelled(answers.serve_watch(&watch)).await {
                     tracing::debug!(%error, "a watch has ended");
                 }
                 drop(guard);
@@ -95,9 +116,16 @@ impl Local {
         loop {
             // Later watchers wait for the next run, because they may know a newer state than this one reads.
             let (joined, began) = (watch.issued(), Instant::now());
-            let run = self.counted(self.run_getter(&watch.query, after));
-            let Run { ordinal, outcome, reads, has_read_caller, pause } = match run.await {
-                Err(error) if matches!(error.kind, ErrorKind::Overloaded | ErrorKind::Timeout) => {
+            let Some(payer) = watch.payer() else {
+                sleep(TICK).await;
+                continue;
+            };
+            let context = Context { viewer: watch.query.caller, payer, deadline: None };
+            self.runs.fetch_add(1, Ordering::Relaxed);
+            // The run is boxed, so that the task is small while it is idle.
+            let run = Box::pin(context.clone().scope(self.run_getter(&watch.query, after)));
+            let Run { ordinal, outcome, reads, has_read_caller, pause } = match context.payer.clone().meter(run).await {
+                Err(error) if BUSY.contains(&error.kind) => {
                     sleep(TICK).await;
                     continue;
                 }
@@ -106,7 +134,7 @@ impl Local {
             if has_read_caller {
                 watch.dismiss_logged_in();
             }
-            let waiter = self.await_change(&watch.query.object, position_of(ordinal).0, &reads);
+            let waiter = self.feeds.await_change(&watch.query.object, position_of(ordinal).0, &reads);
             // The patch is at most as long as the answer.
             let bytes = outcome.as_ref().map_or_else(|error| error.message.len(), Vec::len).saturating_mul(2);
             watch.charge(bytes.saturating_add(reads.bytes()).saturating_add(WATCH_BYTES));
@@ -115,7 +143,7 @@ impl Local {
                     drop(outcome);
                     (last, served)
                 }
-                last => (Arc::new(next_version(&watch.query, last, outcome).await), 0),
+                last => (Arc::new(context.scope(next_version(&watch.query, last, outcome)).await), 0),
             };
             watch.send(first..joined, ordinal, &version);
             (last, served, after) = (Some(version), joined, ordinal);
@@ -132,9 +160,9 @@ impl Local {
 
     /// `after`: the ordinal of the previous run. Another replica may answer this time, and be behind it.
     async fn run_getter(&self, query: &Arc<Query>, after: u64) -> Result<Run, RpcError> {
-        let shard = query.object.shard(self.view.genesis.level);
-        if self.takes_part(shard) {
-            let (ordinal, queried) = self.query(query.clone()).await?;
+        let shard = query.object.shard(self.node.level());
+        if self.node.is_replica_of(shard) {
+            let (ordinal, queried) = self.objects.query(query.clone()).await?;
             let outcome = answer_of(&queried, ordinal);
             let pause = Duration::from_micros(queried.fuel / FUEL_PER_US);
             return Ok(Run {
@@ -146,25 +174,16 @@ impl Local {
             });
         }
         let read = ReadObject {
-            object: smt_api::convert::address_text(&query.object, self.view.hrp()),
+            object: smt_api::convert::address_text(&query.object, self.node.view.hrp()),
             method: query.method,
             arguments: HexBytes(query.arguments.clone()),
             read: None,
             after: Some(Decimal(after)),
         };
         let Evaluation { ordinal, outcome, reads, has_read_caller } =
-            self.ask_shard(shard, EVALUATE, &read, QUESTION).await?;
+            self.forwarder.ask_shard(shard, &Request::query(EVALUATE, &read)).await?;
         let reads = ReadSet::new(reads.into_iter().map(|(first, last)| (first.0, last.0)).collect());
         Ok(Run { ordinal, outcome: outcome.map(|answer| answer.0), reads, has_read_caller, pause: REMOTE_PAUSE })
-    }
-
-    /// Runs a getter that is watched at another node.
-    pub(crate) async fn evaluate(&self, read: ReadObject) -> Result<Evaluation, RpcError> {
-        self.check_fresh()?;
-        let (ordinal, queried) = self.read(read).await?;
-        let outcome = answer_of(&queried, ordinal).map(HexBytes);
-        let reads = queried.reads.ranges().iter().cloned().map(|(first, last)| (HexBytes(first), HexBytes(last)));
-        Ok(Evaluation { ordinal, outcome, reads: reads.collect(), has_read_caller: queried.has_read_caller })
     }
 }
 

@@ -4,9 +4,8 @@
 //! slow reader is late but loses nothing, and a header that arrives early waits for its predecessor. If the store lacks
 //! headers, a gap is reported as soon as two newer headers are known. Those of another shard are requested one by one.
 
-use crate::payments::accounts::Local;
-use crate::router::{NodeBackend, QUESTION};
-use crate::subscriptions::unless_behind;
+use crate::node::Node;
+use crate::router::Router;
 use smt_api::EventSink;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::GetSnapshot;
@@ -31,13 +30,13 @@ fn event_of(certified: &CertifiedHeader) -> EpochEvent {
 }
 
 /// Sends headers of the own shard until the subscription or the replica ends. `from`: the first wanted epoch.
-async fn follow(local: &Local, from: Option<u64>, sink: EventSink) {
+pub(super) async fn follow(node: &Node, from: Option<u64>, sink: EventSink) {
     // Subscribe before reading the store, so that nothing is missed in between.
-    let mut news = local.handle.events.headers();
+    let mut news = node.handle.events.headers();
     // Epoch 0 is the genesis, which has no header of a committee.
     let mut next = from.map(|from| from.max(1));
     if let Some(next) = &mut next
-        && !deliver(local, next, None, &sink).await
+        && !deliver(node, next, None, &sink).await
     {
         return;
     }
@@ -48,41 +47,24 @@ async fn follow(local: &Local, from: Option<u64>, sink: EventSink) {
             Err(RecvError::Lagged(_)) => continue,
             Err(RecvError::Closed) => return,
         };
-        if !deliver(local, next.get_or_insert(event.epoch.0), Some(event), &sink).await {
+        if !deliver(node, next.get_or_insert(event.epoch.0), Some(event), &sink).await {
             return;
         }
     }
 }
 
-impl NodeBackend {
-    /// Sends headers of a shard until the subscription or the replica ends. `from`: the first wanted epoch.
-    pub(crate) async fn follow_epochs(
-        &self,
-        shard: ShardAddress,
-        from: Option<u64>,
-        sink: EventSink,
-    ) -> Result<(), RpcError> {
-        if self.here(shard) {
-            follow(&self.local, from, sink).await;
-            Ok(())
-        } else {
-            follow_elsewhere(self, shard, from, sink).await
-        }
-    }
-}
-
 /// Sends headers of another shard until the subscription ends.
-async fn follow_elsewhere(
-    backend: &NodeBackend,
+pub(super) async fn follow_elsewhere(
+    router: &Router,
     shard: ShardAddress,
     from: Option<u64>,
     sink: EventSink,
 ) -> Result<(), RpcError> {
-    let mut feed = backend.local.activity(shard);
+    let mut feed = router.feeds.activity(shard);
     // Of the shard alone: others have no history of it.
     let get = async |epoch: Option<u64>| {
         let query = SnapshotQuery { shard: shard.into(), epoch: epoch.map(Decimal), round: None };
-        backend.local.forward::<GetSnapshot>(shard, &query, QUESTION).await
+        router.forwarder.forward::<GetSnapshot>(shard, &query).await
     };
     let event = |snapshot: Snapshot| EpochEvent {
         shard: snapshot.shard,
@@ -97,7 +79,7 @@ async fn follow_elsewhere(
             Err(error) if error.kind == ErrorKind::Pruned => get(None).await,
             found => found,
         };
-        match unless_behind(found)? {
+        match found {
             Ok(snapshot) => {
                 for event in due(next.get_or_insert(snapshot.epoch.0), vec![event(snapshot)], true) {
                     if !sink.send_in_turn(event).await {
@@ -105,6 +87,7 @@ async fn follow_elsewhere(
                     }
                 }
             }
+            Err(error) if matches!(error.kind, ErrorKind::Behind | ErrorKind::ShardUnavailable) => return Err(error),
             Err(_) => feed.changed(|activity| activity.headers).await?,
         }
     }
@@ -112,13 +95,13 @@ async fn follow_elsewhere(
 
 /// Sends pending headers of the own shard and waits for the reader. Returns `false` when it is gone. `news`: a header
 /// that may not be stored yet.
-async fn deliver(local: &Local, next: &mut u64, mut news: Option<EpochEvent>, sink: &EventSink) -> bool {
-    let shard = local.handle.node().shard;
+async fn deliver(node: &Node, next: &mut u64, mut news: Option<EpochEvent>, sink: &EventSink) -> bool {
+    let shard = node.handle.node().shard;
     loop {
         let before = *next;
         let expected = news.as_ref().is_some_and(|event| event.epoch.0 == before);
         let stored =
-            if expected { Vec::new() } else { archive::headers(&local.committed(), shard, Epoch(before), PAGE) };
+            if expected { Vec::new() } else { archive::headers(&node.committed(), shard, Epoch(before), PAGE) };
         let is_last = stored.len() < PAGE;
         let mut known: Vec<EpochEvent> = stored.iter().map(event_of).collect();
         if is_last

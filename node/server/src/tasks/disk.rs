@@ -1,30 +1,31 @@
 //! Checks the disk space regularly.
 
-use crate::payments::accounts::Local;
-use crate::status::health::DISK_FREE_BYTES_MIN;
 use smt_replica::disk_space::free_bytes;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
+
+/// A node warns when less disk space is free, because its replica will soon pause.
+pub(crate) const DISK_FREE_BYTES_MIN: u64 = 2048 << 20;
 
 /// Interval between checks.
 const LOOK: Duration = Duration::from_secs(5);
 
 /// The last result.
 #[derive(Debug)]
-pub(crate) struct Watch {
+pub(crate) struct DiskWatch {
     /// `u64::MAX` while it is not known.
     disk_free_bytes: AtomicU64,
 }
 
-impl Default for Watch {
-    fn default() -> Watch {
-        Watch { disk_free_bytes: AtomicU64::new(u64::MAX) }
+impl Default for DiskWatch {
+    fn default() -> DiskWatch {
+        DiskWatch { disk_free_bytes: AtomicU64::new(u64::MAX) }
     }
 }
 
-impl Watch {
+impl DiskWatch {
     /// Bytes available to an unprivileged process.
     pub(crate) fn disk_free_bytes(&self) -> Option<u64> {
         Some(self.disk_free_bytes.load(Ordering::Relaxed)).filter(|free| *free != u64::MAX)
@@ -41,9 +42,9 @@ impl Watch {
 }
 
 /// Runs until the task is aborted.
-pub(crate) async fn run(local: Arc<Local>) {
+pub(crate) async fn run(watch: Arc<DiskWatch>, dir: PathBuf) {
     loop {
-        local.watch.look_at_disk(local.handle.store().dir());
+        watch.look_at_disk(&dir);
         tokio::time::sleep(LOOK).await;
     }
 }
@@ -55,7 +56,7 @@ mod tests {
     #[test]
     fn space_is_unknown_until_somebody_has_looked() {
         let dir = tempfile::tempdir().unwrap();
-        let watch = Watch::default();
+        let watch = DiskWatch::default();
         assert_eq!(watch.disk_free_bytes(), None);
         watch.look_at_disk(dir.path());
         assert!(watch.disk_free_bytes().is_some());

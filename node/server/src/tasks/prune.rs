@@ -2,9 +2,9 @@
 //!
 //! [`smt_consensus::prune`] decides what to delete in which order. After a crash at any point, the rest is found again.
 
-use crate::payments::accounts::Local;
 use smt_consensus::archive;
 use smt_consensus::prune::{Horizon, Pruner, Retention, Written};
+use smt_replica::ReplicaHandle;
 use smt_store::disk::Disk;
 use smt_store::{Durability, Reclaimer, StoreError};
 use smt_types::{Epoch, ShardAddress};
@@ -26,21 +26,21 @@ const HURRIED: Duration = Duration::from_millis(1);
 const STORED_ROUNDS: u64 = 32;
 
 /// Runs until the replica ends and keeps the store open until then.
-pub(crate) async fn run(local: Arc<Local>, retention: Retention) {
-    if let Err(error) = prune(&local, retention).await {
+pub(crate) async fn run(handle: Arc<ReplicaHandle>, retention: Retention) {
+    if let Err(error) = prune(&handle, retention).await {
         // A damaged block or a failed store. The remaining old data does no harm.
-        let node = local.handle.node();
+        let node = handle.node();
         warn!(%node, error = &error as &dyn std::error::Error, "cannot delete old epochs any more");
     }
 }
 
-async fn prune(local: &Local, retention: Retention) -> Result<(), StoreError> {
-    let (node, store) = (local.handle.node(), local.handle.store().clone());
+async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), StoreError> {
+    let (node, store) = (handle.node(), handle.store().clone());
     let (mut disk, mut pruner) = (Disk::new(store.clone()), Pruner::new(node.shard));
     let (mut written, mut counted, mut reclaimer) = (None, 0, Reclaimer::default());
     for round in 0u64.. {
         tokio::time::sleep(LOOK).await;
-        let status = local.handle.status();
+        let status = handle.status();
         if status.stopped.is_some() {
             break;
         }
@@ -51,7 +51,7 @@ async fn prune(local: &Local, retention: Retention) -> Result<(), StoreError> {
         written.add(decided, counted.saturating_sub(before));
         let retained = retention.epochs(written, decided);
         let horizon = block_in_place(|| Horizon::new(&disk, node.shard, decided, retained));
-        let horizon = sparing(horizon, node.shard, local.handle.pulse().needed_from);
+        let horizon = sparing(horizon, node.shard, handle.pulse().needed_from);
         if retained > 0 && round.is_multiple_of(STORED_ROUNDS) {
             disk.push([written.write()]);
         } else if round == 0 && Written::is_stored(&disk) {

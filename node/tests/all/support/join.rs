@@ -192,6 +192,18 @@ impl Network {
         Network { running: home.nodes().into_iter().map(|node| (node, Running::start(run(node)))).collect() }
     }
 
+    /// Starts a follower of a shard, and waits until it is ready; `prepare` may change its command.
+    pub fn follower(&self, home: &Home, shard: ShardAddress, prepare: impl Fn(&mut Command)) -> (Running, Endpoint) {
+        let (node, bootnode) = (NodeId::follower(shard), &self.running.values().next().unwrap().peer);
+        let mut command =
+            home.node(node, &format!("--follow {shard} --rpc 127.0.0.1:0 --listen {HERE} --bootnode {bootnode}"));
+        prepare(&mut command);
+        let running = Running::start(command);
+        probe::wait_ready(&running.rpc, LONG).unwrap();
+        let endpoint = Endpoint::new(node, running.rpc.clone());
+        (running, endpoint)
+    }
+
     pub fn endpoints(&self) -> Vec<Endpoint> {
         self.running.iter().map(|(node, running)| Endpoint::new(*node, running.rpc.clone())).collect()
     }

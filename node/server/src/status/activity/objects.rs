@@ -1,6 +1,6 @@
 //! Lists the newest operations and the busiest objects of this replica's shard, with their names.
 
-use crate::payments::accounts::Local;
+use crate::node::Node;
 use smt_api::convert::address_text;
 use smt_api::schema::{Activity, BusyObject, LISTED_MAX, RecentOperation};
 use smt_api::wire::Decimal;
@@ -14,11 +14,11 @@ use std::collections::BTreeMap;
 /// Longest name in a list, in characters. Strangers choose names.
 const NAME_MAX: usize = 64;
 
-pub(crate) fn list(local: &Local, live: &LiveObjects, now_us: u64) -> Activity {
-    let (newest, hrp) = (local.handle.events.recent.operations().newest(), local.view.hrp());
+pub(crate) fn list(node: &Node, live: &LiveObjects, now_us: u64) -> Activity {
+    let (newest, hrp) = (node.handle.events.recent.operations().newest(), node.view.hrp());
     // The others are not stored yet, so a client could not look them up.
     let stored = newest.iter().filter(|ran| ran.ordinal <= live.last_ordinal());
-    let objects = busiest(local, live, now_us).into_iter().filter_map(|(object, count)| {
+    let objects = busiest(node, live, now_us).into_iter().filter_map(|(object, count)| {
         let instance = live.instance(&object);
         Some(BusyObject {
             name: live.with_description(&object, |description| short(&description.name))?,
@@ -36,8 +36,8 @@ pub(crate) fn list(local: &Local, live: &LiveObjects, now_us: u64) -> Activity {
 }
 
 /// Objects with the number of their operations, and enough idle ones to fill a list.
-fn busiest(local: &Local, live: &LiveObjects, now_us: u64) -> Vec<(Address, u64)> {
-    let (steps, shard) = (local.handle.events.recent.operations().steps(now_us), local.handle.node().shard);
+fn busiest(node: &Node, live: &LiveObjects, now_us: u64) -> Vec<(Address, u64)> {
+    let (steps, shard) = (node.handle.events.recent.operations().steps(now_us), node.handle.node().shard);
     let idle = live.instances().take(LISTED_MAX).map(|(object, _)| object).chain([built_in(shard), registry_of(shard)]);
     let mut counts: BTreeMap<Address, u64> = idle.map(|object| (object, 0)).collect();
     for (object, count) in steps.iter().flat_map(|step| step.objects.iter()) {

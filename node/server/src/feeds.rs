@@ -1,22 +1,22 @@
 //! Tells subscriptions when something has changed, so that none of them polls.
 //!
 //! A shard has two feeds: the keys that its log changes, and the [`Activity`] of its payments and epochs. The local replica publishes both.
-//! For another shard, a node keeps one request per feed open while anybody subscribes, which a replica answers as soon as there is news.
-//! A follower may have only two requests open, so it repeats these after a pause instead.
+//! For another shard, a node keeps one call per feed open while anybody subscribes, which a replica answers as soon as there is news.
 
-use crate::live::lock;
+use crate::forwarder::{Forwarder, Request};
 use crate::live::wakeups::{Waiter, Wakeups};
-use crate::payments::accounts::Local;
-use crate::router::QUESTION;
+use crate::lock;
+use crate::node::Node;
+use crate::objects::Objects;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::wire::HexBytes;
 use smt_ledger::objects::{Journal, ReadSet};
 use smt_replica::events::Activity;
 use smt_replica::job::Unavailable;
-use smt_replica::peers::forwarded::{ACTIVITY, CHANGES, Changes, Since};
+use smt_replica::peers::forwarded::{ACTIVITY, CHANGES, Changes};
 use smt_types::{Address, ShardAddress};
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
@@ -24,23 +24,36 @@ use tokio::time::{sleep, timeout};
 /// After this time a replica answers that there is no news, which shows that it is alive and not behind.
 const HEARTBEAT: Duration = Duration::from_secs(2);
 
-/// Pause between two requests of a replica for changed keys.
+/// Pause between two calls for changed keys.
 const CHANGES_PAUSE: Duration = Duration::from_millis(10);
 
-/// Pause between all other requests.
+/// Pause between two calls for activity.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// Most keys in one answer.
 const KEYS_MAX: usize = 2_048;
 
-impl Local {
+/// The feeds of all shards that anybody follows here.
+pub(crate) struct Feeds {
+    node: Node,
+    forwarder: Arc<Forwarder>,
+    objects: Arc<Objects>,
+    wakeups: Mutex<BTreeMap<ShardAddress, Wakeups>>,
+    activities: Mutex<BTreeMap<ShardAddress, watch::Sender<Activity>>>,
+}
+
+impl Feeds {
+    pub(crate) fn new(node: Node, forwarder: Arc<Forwarder>, objects: Arc<Objects>) -> Feeds {
+        Feeds { node, forwarder, objects, wakeups: Mutex::default(), activities: Mutex::default() }
+    }
+
     /// Waits for a change of `reads`, in the shard of `object`, after the position `since` of its log.
     pub(crate) fn await_change(self: &Arc<Self>, object: &Address, since: u64, reads: &ReadSet) -> Waiter {
-        let shard = object.shard(self.view.genesis.level);
+        let shard = object.shard(self.node.level());
         let wakeups = lock(&self.wakeups).entry(shard).or_default().clone();
-        if !self.takes_part(shard) {
+        if !self.node.is_replica_of(shard) {
             return wakeups
-                .wait(since, reads, || self.handle.spawn(self.clone().fetch_changes(shard, wakeups.clone())));
+                .wait(since, reads, || self.node.handle.spawn(self.clone().fetch_changes(shard, wakeups.clone())));
         }
         // Otherwise changes from before `since` would wake it.
         if let Ok(journal) = self.journal() {
@@ -50,7 +63,7 @@ impl Local {
     }
 
     fn journal(&self) -> Result<Journal, RpcError> {
-        Ok(self.handle.live_objects()?.journal().clone())
+        Ok(self.node.handle.live_objects()?.journal().clone())
     }
 
     async fn relay_changes(self: Arc<Self>, wakeups: Wakeups) {
@@ -65,14 +78,13 @@ impl Local {
 
     /// Returns when this replica has run an entry after `position`, or has stopped.
     async fn until_beyond(&self, position: u64) {
-        let mut objects = self.handle.objects.clone();
+        let mut objects = self.node.handle.objects.clone();
         drop(objects.wait_for(|live| live.ran() > position).await);
     }
 
     async fn fetch_changes(self: Arc<Self>, shard: ShardAddress, wakeups: Wakeups) {
-        let waits = !self.handle.node().is_follower();
         while let Some(mut journal) = wakeups.wanted() {
-            match self.ask_shard(shard, CHANGES, &Since { known: journal.end(), waits }, QUESTION).await {
+            match self.forwarder.ask_shard(shard, &Request::query(CHANGES, &journal.end()).expecting(HEARTBEAT)).await {
                 Ok(Changes { end, keys: Some(keys) }) if keys.len() <= KEYS_MAX => {
                     journal.push(end, keys.into_iter().map(|key| key.0).collect());
                     wakeups.advance(&journal);
@@ -81,17 +93,15 @@ impl Local {
                 Err(error) if error.kind == ErrorKind::Overloaded => {}
                 Err(error) => wakeups.fail(error),
             }
-            sleep(if waits { CHANGES_PAUSE } else { PAUSE }).await;
+            sleep(CHANGES_PAUSE).await;
         }
     }
 
     /// Serves the feed of changed keys to another node.
-    pub(crate) async fn serve_changes(&self, Since { known, waits }: Since<u64>) -> Result<Changes, RpcError> {
-        self.check_fresh()?;
-        self.until_ran(known).await?;
-        if waits {
-            timeout(HEARTBEAT, self.until_beyond(known)).await.unwrap_or_default();
-        }
+    pub(crate) async fn serve_changes(&self, known: u64) -> Result<Changes, RpcError> {
+        self.node.check_fresh()?;
+        self.objects.until_ran(known).await?;
+        timeout(HEARTBEAT, self.until_beyond(known)).await.unwrap_or_default();
         let journal = self.journal()?;
         let keys = journal.since(known).and_then(|mut all| {
             let keys: BTreeSet<&[u8]> = all.by_ref().take(KEYS_MAX).collect();
@@ -102,21 +112,22 @@ impl Local {
 
     /// The activity of a shard from now on.
     pub(crate) fn activity(self: &Arc<Self>, shard: ShardAddress) -> Feed {
-        if self.takes_part(shard) {
-            return Feed::new(self.handle.events.activity());
+        if self.node.is_replica_of(shard) {
+            return Feed::new(self.node.handle.events.activity());
         }
         let mut feeds = lock(&self.activities);
         let feed = feeds.entry(shard).or_insert_with(|| {
-            self.handle.spawn(self.clone().fetch_activity(shard));
+            self.node.handle.spawn(self.clone().fetch_activity(shard));
             watch::Sender::default()
         });
         Feed::new(feed.subscribe())
     }
 
     async fn fetch_activity(self: Arc<Self>, shard: ShardAddress) {
-        let (mut known, waits) = (None::<Activity>, !self.handle.node().is_follower());
+        let mut known = None::<Activity>;
         loop {
-            let found = self.ask_shard::<_, Activity>(shard, ACTIVITY, &Since { known, waits }, QUESTION).await.ok();
+            let request = Request::query(ACTIVITY, &known).expecting(HEARTBEAT);
+            let found = self.forwarder.ask_shard::<Activity>(shard, &request).await.ok();
             {
                 let mut feeds = lock(&self.activities);
                 let Some(feed) = feeds.get(&shard).filter(|feed| !feed.is_closed()) else {
@@ -135,12 +146,10 @@ impl Local {
     }
 
     /// Serves the feed of activity to another node.
-    pub(crate) async fn serve_activity(&self, since: Since<Option<Activity>>) -> Result<Activity, RpcError> {
-        self.check_fresh()?;
-        let mut feed = self.handle.events.activity();
-        if since.waits {
-            drop(timeout(HEARTBEAT, feed.wait_for(|now| Some(*now) != since.known)).await);
-        }
+    pub(crate) async fn serve_activity(&self, known: Option<Activity>) -> Result<Activity, RpcError> {
+        self.node.check_fresh()?;
+        let mut feed = self.node.handle.events.activity();
+        drop(timeout(HEARTBEAT, feed.wait_for(|now| Some(*now) != known)).await);
         Ok(*feed.borrow())
     }
 }

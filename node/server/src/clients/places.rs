@@ -1,0 +1,126 @@
+//! Counts connections by client address, and chooses which one a full endpoint closes.
+
+use crate::lock;
+use ipnet::IpNet;
+use smt_base::host::client_networks;
+use std::collections::{BTreeMap, HashMap};
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex};
+use tokio_util::sync::CancellationToken;
+
+/// The places that clients hold.
+#[derive(Debug)]
+pub(crate) struct Places {
+    table: Mutex<Table>,
+    per_address_max: usize,
+}
+
+#[derive(Debug, Default)]
+struct Table {
+    counts: HashMap<IpNet, usize>,
+    /// Each place by its address and its number, with the token that tells its holder to leave.
+    holders: BTreeMap<(IpAddr, u64), CancellationToken>,
+    issued: u64,
+}
+
+/// Dropping it gives the place back.
+#[derive(Debug)]
+pub(crate) struct Place {
+    of: Arc<Places>,
+    key: (IpAddr, u64),
+}
+
+impl Places {
+    pub(crate) fn new(per_address_max: usize) -> Arc<Places> {
+        Arc::new(Places { table: Mutex::default(), per_address_max })
+    }
+
+    /// Gives `ip` one more place. `evicted` is cancelled if it loses the place to another client.
+    ///
+    /// # Errors
+    /// The network that has all the places that it may have, and their number.
+    pub(crate) fn enter(self: &Arc<Self>, ip: IpAddr, evicted: CancellationToken) -> Result<Place, (IpNet, usize)> {
+        let mut table = lock(&self.table);
+        for (network, multiple) in client_networks(ip) {
+            let max = self.per_address_max.saturating_mul(multiple as usize);
+            if table.count(&network) >= max {
+                return Err((network, max));
+            }
+        }
+        for (network, _) in client_networks(ip) {
+            let count = table.counts.entry(network).or_default();
+            *count = count.saturating_add(1);
+        }
+        table.issued = table.issued.wrapping_add(1);
+        let key = (ip.to_canonical(), table.issued);
+        table.holders.insert(key, evicted);
+        Ok(Place { of: self.clone(), key })
+    }
+
+    /// Takes a place from the network that holds most, and within it from the busiest address. That happens only if the network holds more
+    /// than that of `newcomer`, which has entered already. Returns whether a place was taken.
+    pub(crate) fn evict_for(&self, newcomer: Option<IpAddr>) -> bool {
+        let mut table = lock(&self.table);
+        let own = newcomer.and_then(|ip| client_networks(ip).next_back()).map_or(1, |(widest, _)| table.count(&widest));
+        // Of two networks with the same places, the wider one is chosen.
+        let heaviest = table.counts.iter().max_by_key(|(network, count)| (**count, !network.prefix_len()));
+        let Some((heaviest, _)) = heaviest.filter(|(_, count)| **count > own) else { return false };
+        let held = table.holders.range((heaviest.network(), 0)..=(heaviest.broadcast(), u64::MAX));
+        let of_address = |ip| client_networks(ip).next().map(|(narrowest, _)| table.count(&narrowest));
+        let newest = held.map(|(key, _)| *key).max_by_key(|(ip, number)| (of_address(*ip), *number));
+        newest.and_then(|key| table.remove(key)).inspect(CancellationToken::cancel).is_some()
+    }
+}
+
+impl Table {
+    fn count(&self, network: &IpNet) -> usize {
+        self.counts.get(network).copied().unwrap_or(0)
+    }
+
+    fn remove(&mut self, key: (IpAddr, u64)) -> Option<CancellationToken> {
+        let token = self.holders.remove(&key)?;
+        for (network, _) in client_networks(key.0) {
+            let left = self.counts.remove(&network).unwrap_or(0).saturating_sub(1);
+            self.counts.extend((left > 0).then_some((network, left)));
+        }
+        Some(token)
+    }
+}
+
+impl Drop for Place {
+    fn drop(&mut self) {
+        lock(&self.of.table).remove(self.key);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_network_has_so_many_places_and_gets_them_back() {
+        let places = Places::new(2);
+        let enter = |subnet: u16| places.enter([0x2001, 0xdb8, 0, subnet, 0, 0, 0, 1].into(), CancellationToken::new());
+        let fill = |subnet| std::iter::from_fn(|| enter(subnet).ok()).collect::<Vec<_>>();
+        let held = [0, 1, 2, 0x100, 0x200, 0x300].map(fill);
+        assert_eq!(held.each_ref().map(Vec::len), [2, 2, 0, 2, 2, 0]);
+        assert_eq!(enter(0x300).unwrap_err(), ("2001:db8::/48".parse().unwrap(), 8));
+        drop(held);
+        assert!(lock(&places.table).counts.is_empty() && lock(&places.table).holders.is_empty());
+    }
+
+    #[test]
+    fn the_busiest_address_of_the_heaviest_network_loses_its_newest_place_until_all_are_equal() {
+        let places = Places::new(64);
+        let ips = ["192.0.2.1", "192.0.2.1", "2001:db8::1", "2001:db8::2", "2001:db8:0:1::1", "198.51.100.1"];
+        let ips = ips.map(|ip| ip.parse::<IpAddr>().unwrap());
+        let tokens = ips.map(|_| CancellationToken::new());
+        let _held: Vec<_> = ips.iter().zip(&tokens).map(|(ip, token)| places.enter(*ip, token.clone())).collect();
+        let evicted =
+            || (0..).zip(&tokens).filter_map(|(at, token)| token.is_cancelled().then_some(at)).collect::<Vec<_>>();
+        assert!(!places.evict_for(Some(ips[4])) && places.evict_for(Some(ips[5])));
+        assert_eq!(evicted(), [3]);
+        while places.evict_for(None) {}
+        assert_eq!(evicted(), [1, 3, 4]);
+    }
+}

@@ -1,0 +1,156 @@
+//! Carries the calls of all clients to one replica, and their answers back. [`forwarded`] describes the protocol.
+//!
+//! The replica holds a call in memory until it has answered. So a call is charged to its client for that long, even if the client has gone,
+//! out of a window that is smaller than what a replica grants to a node.
+
+use crate::clients::Payer;
+use crate::context::{self, after};
+use crate::queue::Queue;
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::memory::{Charge, Memory, Share};
+use smt_gossip::{OTHER_REQUEST_BYTES_MAX, PeerId, SwarmHandle};
+use smt_replica::ReplicaHandle;
+use smt_replica::peers::forwarded::{self, Answer, CALLS_MAX, Call};
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
+
+/// The memory that the calls of this node's clients share at a replica.
+const WINDOW_BYTES: usize = 32 << 20;
+
+/// Requests under way at once: one that the replica holds open, and the one that releases it.
+const REQUESTS_MAX: usize = 2;
+
+/// Time limit for a request, which includes [`forwarded::HOLD`] and the transfer of a long answer.
+const REQUEST_LIMIT: Duration = Duration::from_secs(10);
+
+/// How long a request waits while this node's other requests to the replica take all places.
+const BUSY_LIMIT: Duration = Duration::from_secs(1);
+
+/// The bytes of a call in a request beside its parameters, at most.
+const ENVELOPE_BYTES: usize = 128;
+
+/// Most CPU time that a client is charged for a call on a replica's word.
+const SPENT_MAX: Duration = Duration::from_millis(100);
+
+/// The way to one replica.
+pub(super) struct Link {
+    /// The window bounds this queue.
+    calls: mpsc::UnboundedSender<(Call, Pending)>,
+    window: Arc<Memory>,
+    /// The account for the calls of the node itself.
+    own: Share,
+}
+
+/// A call that has no answer yet.
+struct Pending {
+    reply: oneshot::Sender<Answer>,
+    deadline: Instant,
+    payer: Payer,
+    since: Instant,
+    _charge: Charge,
+}
+
+impl Link {
+    /// Starts the link's task, which ends with the link or with the replica.
+    pub(super) fn open(handle: &ReplicaHandle, peer: PeerId) -> Link {
+        let (calls, handed_over) = mpsc::unbounded_channel();
+        handle.spawn(run(handle.swarm().clone(), peer, handed_over));
+        let window = Memory::new(WINDOW_BYTES, 0);
+        Link { calls, own: Share::of(&window), window }
+    }
+
+    /// Queues a call of the running request. The receiver fails if the answer is lost.
+    ///
+    /// # Errors
+    /// `overloaded` if the client's calls fill its share of the window; `body_too_large`.
+    pub(super) fn hand_over(
+        &self,
+        method: &str,
+        params: Vec<u8>,
+        deadline: Instant,
+    ) -> Result<oneshot::Receiver<Answer>, RpcError> {
+        if params.len().saturating_add(ENVELOPE_BYTES) > OTHER_REQUEST_BYTES_MAX {
+            let text = format!("the parameters have {} bytes, which is too long to be forwarded", params.len());
+            return Err(RpcError::new(ErrorKind::BodyTooLarge, text));
+        }
+        let call = Call { id: 0, method: method.to_owned(), params, timeout_ms: 0, viewer: context::viewer() };
+        let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
+        let share = payer.client().map_or_else(|| self.own.clone(), |client| client.memory.within(&self.window));
+        let pending =
+            Pending { reply, deadline, payer, since: Instant::now(), _charge: share.take(call.held_bytes())? };
+        // If the task has ended, dropping the call fails the receiver.
+        drop(self.calls.send((call, pending)));
+        Ok(answer)
+    }
+}
+
+/// The calls of a link.
+struct Calls {
+    unsent: Queue<(Call, Pending)>,
+    sent: HashMap<u64, Pending>,
+    /// It begins at random, so that answers from before a restart of this node match no call.
+    next_id: u64,
+    next_sweep: Instant,
+}
+
+async fn run(swarm: SwarmHandle, peer: PeerId, mut handed_over: mpsc::UnboundedReceiver<(Call, Pending)>) {
+    let next_id = getrandom::u64().unwrap_or_default();
+    let mut calls = Calls { unsent: Queue::new(), sent: HashMap::new(), next_id, next_sweep: Instant::now() };
+    let (mut requests, mut new) = (FuturesUnordered::new(), Vec::new());
+    loop {
+        let needs_collecting = |calls: &Calls, under_way: usize| under_way == 0 && !calls.sent.is_empty();
+        while requests.len() < REQUESTS_MAX && (!calls.unsent.is_empty() || needs_collecting(&calls, requests.len())) {
+            let body = forwarded::encode_request(calls.next_request());
+            requests.push(swarm.request_when_free(peer, body, BUSY_LIMIT, REQUEST_LIMIT));
+        }
+        tokio::select! {
+            count = handed_over.recv_many(&mut new, CALLS_MAX) => {
+                if count == 0 {
+                    return;
+                }
+                for (call, pending) in new.drain(..) {
+                    calls.unsent.push(call.params.len().saturating_add(ENVELOPE_BYTES), (call, pending));
+                }
+            }
+            Some(response) = requests.next() => match response.ok().and_then(|body| forwarded::decode_response(&body)) {
+                Some(answers) => calls.deliver(answers),
+                // The lost response may have had the answer of any call.
+                None => calls.sent.clear(),
+            },
+        }
+    }
+}
+
+impl Calls {
+    fn next_request(&mut self) -> Vec<Call> {
+        let taken = self.unsent.take(OTHER_REQUEST_BYTES_MAX, CALLS_MAX);
+        let wanted = taken.into_iter().filter(|(_, pending)| !pending.reply.is_closed());
+        let numbered = wanted.map(|(call, pending)| {
+            let left = pending.deadline.saturating_duration_since(Instant::now());
+            self.next_id = self.next_id.wrapping_add(1);
+            self.sent.insert(self.next_id, pending);
+            Call { id: self.next_id, timeout_ms: u32::try_from(left.as_millis()).unwrap_or(u32::MAX), ..call }
+        });
+        numbered.collect()
+    }
+
+    fn deliver(&mut self, answers: Vec<Answer>) {
+        for answer in answers {
+            let Some(Pending { reply, payer, since, .. }) = self.sent.remove(&answer.id) else { continue };
+            payer.spend(Duration::from_micros(answer.spent_us.into()).min(since.elapsed()).min(SPENT_MAX));
+            // The client may be gone, or another replica may have been faster.
+            drop(reply.send(answer));
+        }
+        // A faulty replica may never answer a call.
+        if self.next_sweep <= Instant::now() {
+            self.sent.retain(|_, pending| pending.deadline.elapsed() < REQUEST_LIMIT);
+            self.sent.shrink_to_fit();
+            self.next_sweep = after(Duration::from_secs(1));
+        }
+    }
+}

@@ -1,0 +1,180 @@
+//! Runs the calls that other nodes have forwarded. [`forwarded`] describes the protocol.
+//!
+//! Each node has one task here, like a client's WebSocket, so a node with many calls gets no more turns than one with few. The calls and
+//! their answers are charged to the node, which shares that memory out among its clients.
+
+use crate::clients::{Payer, Stopwatch};
+use crate::context::{Context, after};
+use crate::lock;
+use crate::queue::Queue;
+use crate::router::{Router, failure};
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::memory::{CALL_BYTES, Charge, Memory, Share};
+use smt_api::schema::TIMEOUT_MS_MAX;
+use smt_gossip::{PeerId, ReplySlot};
+use smt_replica::ingress::Forwarded;
+#[cfg(doc)]
+use smt_replica::peers::forwarded;
+use smt_replica::peers::forwarded::{Answer, Call, HOLD};
+use smt_types::Canonical as _;
+use std::collections::HashMap;
+use std::panic::AssertUnwindSafe;
+use std::pin::pin;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::sync::mpsc;
+
+/// The memory for the calls of all replicas, and again for those of all other nodes. One node gets a tenth of it for its calls.
+const MEMORY_BYTES: usize = 256 << 20;
+
+/// Most requests of a node that its task has not taken yet. An honest node has two under way.
+const REQUESTS_MAX: usize = 4;
+
+/// A response takes no further answer beyond this length.
+const RESPONSE_BYTES: usize = 1 << 20;
+
+/// A node that has sent no request for so long has gone, and its calls are dropped.
+const IDLE: Duration = Duration::from_secs(10);
+
+/// How long after its deadline a call may take to report how far it has come.
+const GRACE: Duration = Duration::from_secs(1);
+
+/// Most answers that a task collects before other tasks have their turn.
+const TURN_ANSWERS: usize = 64;
+
+/// A node, and whether it calls as a guest.
+type Caller = (PeerId, bool);
+
+type Requests = mpsc::Receiver<(Vec<Call>, ReplySlot)>;
+
+/// The mailboxes of all nodes.
+pub(super) struct Mailboxes {
+    router: Arc<Router>,
+    open: Mutex<HashMap<Caller, mpsc::Sender<(Vec<Call>, ReplySlot)>>>,
+    for_replicas: Arc<Memory>,
+    for_guests: Arc<Memory>,
+}
+
+impl Mailboxes {
+    pub(super) fn new(router: Arc<Router>) -> Mailboxes {
+        let [for_replicas, for_guests] = [(); 2].map(|()| Memory::new(MEMORY_BYTES, 0));
+        Mailboxes { router, open: Mutex::default(), for_replicas, for_guests }
+    }
+
+    pub(super) fn held_bytes(&self) -> usize {
+        self.for_replicas.used().saturating_add(self.for_guests.used())
+    }
+
+    /// Passes the calls of a request to its sender's task, and starts that if there is none.
+    pub(super) fn deliver(self: &Arc<Self>, request: Forwarded, calls: Vec<Call>) {
+        let (caller, mut open) = ((request.from, request.is_guest), lock(&self.open));
+        let mailbox = open.entry(caller).or_insert_with(|| {
+            let (mailbox, requests) = mpsc::channel(REQUESTS_MAX);
+            self.router.node.handle.spawn(Box::pin(self.clone().serve(caller, requests)));
+            mailbox
+        });
+        drop(mailbox.try_send((calls, request.reply)));
+    }
+
+    async fn serve(self: Arc<Self>, caller: Caller, mut requests: Requests) {
+        let (_, is_guest) = caller;
+        let memory = if is_guest { &self.for_guests } else { &self.for_replicas };
+        // Answers have an account of their own, so that long ones cannot keep calls out.
+        let (for_calls, mut outbox) = (Share::of(memory), Outbox { answers: Queue::new(), memory: Share::of(memory) });
+        let (mut running, mut held, mut timer) = (FuturesUnordered::new(), None, pin!(tokio::time::sleep(IDLE)));
+        loop {
+            tokio::select! {
+                Some((calls, reply)) = requests.recv() => {
+                    if let Some(earlier) = held.replace(reply) {
+                        outbox.send(earlier);
+                    }
+                    timer.as_mut().reset(after(HOLD));
+                    for call in calls {
+                        match for_calls.take(call.held_bytes()) {
+                            Ok(charge) => running.push(self.run(call, is_guest).map(|answer| (answer, charge))),
+                            Err(error) => outbox.fail(call.id, &error),
+                        }
+                    }
+                }
+                Some(first) = running.next() => {
+                    let ready = std::iter::from_fn(|| running.next().now_or_never()?).take(TURN_ANSWERS);
+                    [first].into_iter().chain(ready).for_each(|(answer, charge)| outbox.push(answer, charge));
+                }
+                () = &mut timer => {
+                    // Requests are delivered under the same lock, so none is lost.
+                    let mut open = lock(&self.open);
+                    if held.is_none() && requests.is_empty() {
+                        open.remove(&caller);
+                        return;
+                    }
+                }
+            }
+            if let Some(reply) = held.take_if(|_| !outbox.answers.is_empty() || timer.is_elapsed()) {
+                outbox.send(reply);
+                timer.as_mut().reset(after(IDLE));
+            }
+            tokio::task::yield_now().await;
+        }
+    }
+
+    async fn run(&self, call: Call, is_guest: bool) -> Answer {
+        let (timeout, spent) =
+            (Duration::from_millis(call.timeout_ms.min(TIMEOUT_MS_MAX).into()), Arc::<Stopwatch>::default());
+        let payer = Payer::Peer(spent.clone());
+        let context = Context { viewer: call.viewer, payer: payer.clone(), deadline: Some(after(timeout)) };
+        let work = Box::pin(context.scope(AssertUnwindSafe(self.router.serve(&call, is_guest)).catch_unwind()));
+        let outcome = match tokio::time::timeout(timeout.saturating_add(GRACE), payer.meter(work)).await {
+            Ok(Ok(Ok(reply))) => reply,
+            Ok(Ok(Err(error))) => failure(&error),
+            Ok(Err(_panic)) => {
+                failure(&RpcError::new(ErrorKind::Internal, "the replica has failed with an internal error"))
+            }
+            Err(_) => failure(&RpcError::new(ErrorKind::Timeout, "the replica has not finished the call in time")),
+        };
+        let spent_us = u32::try_from(spent.read().as_micros()).unwrap_or(u32::MAX);
+        Answer { id: call.id, outcome, is_behind: self.router.node.behind().is_some(), spent_us }
+    }
+}
+
+/// The answers that a node has not collected yet.
+struct Outbox {
+    answers: Queue<(Answer, Option<Charge>)>,
+    memory: Share,
+}
+
+impl Outbox {
+    /// Adds an answer. The `charge` of its call covers a short one. If there is no memory for a long one, the longest are dropped.
+    fn push(&mut self, answer: Answer, charge: Charge) {
+        let bytes = answer.outcome.len();
+        if bytes <= CALL_BYTES {
+            return self.answers.push(bytes, (answer, Some(charge)));
+        }
+        // The call has had its effect, so the error must not be `overloaded`.
+        let dropped = RpcError::new(ErrorKind::Timeout, "the answer was dropped, because too many long ones wait");
+        loop {
+            if let Ok(charge) = self.memory.take(bytes) {
+                return self.answers.push(bytes, (answer, Some(charge)));
+            }
+            match self.answers.pop_longer_than(bytes) {
+                Some((longer, _)) => self.fail(longer.id, &dropped),
+                None => return self.fail(answer.id, &dropped),
+            }
+        }
+    }
+
+    /// Adds an error that nobody is charged for. These cannot pile up, because each request takes more of them away than it can cause.
+    fn fail(&mut self, id: u64, error: &RpcError) {
+        let answer = Answer { id, outcome: failure(error), is_behind: false, spent_us: 0 };
+        self.answers.push(answer.outcome.len(), (answer, None));
+    }
+
+    fn send(&mut self, reply: ReplySlot) {
+        let answers: Vec<Answer> =
+            self.answers.take(RESPONSE_BYTES, usize::MAX).into_iter().map(|(answer, _)| answer).collect();
+        if let Err(error) = reply.send(answers.to_bytes().into()) {
+            tracing::debug!(%error, "cannot send an answer");
+        }
+    }
+}

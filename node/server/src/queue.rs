@@ -1,0 +1,64 @@
+//! A queue of calls or answers between two nodes, in which short items pass long ones.
+//!
+//! All clients of a node share its link to a replica. Honest calls and their answers are mostly short, so a stranger who fills the link
+//! with long ones delays only those that are as long as his.
+
+use std::collections::BTreeMap;
+
+/// Items up to this length keep their order. Longer ones keep it among those within the same power of two.
+const SHORT_BYTES: usize = 4 << 10;
+
+pub(crate) struct Queue<T> {
+    /// Each item with its length, by its class of length and its number.
+    items: BTreeMap<(usize, u64), (usize, T)>,
+    pushed: u64,
+}
+
+impl<T> Queue<T> {
+    pub(crate) fn new() -> Queue<T> {
+        Queue { items: BTreeMap::new(), pushed: 0 }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.items.is_empty()
+    }
+
+    pub(crate) fn push(&mut self, bytes: usize, item: T) {
+        self.pushed = self.pushed.wrapping_add(1);
+        self.items.insert((bytes.max(SHORT_BYTES).next_power_of_two(), self.pushed), (bytes, item));
+    }
+
+    /// Removes one of the longest items, if it has more than so many bytes.
+    pub(crate) fn pop_longer_than(&mut self, bytes: usize) -> Option<T> {
+        Some(self.items.last_entry().filter(|longest| longest.get().0 > bytes)?.remove().1)
+    }
+
+    /// Removes the items that fit into one message, and returns them in the order of their arrival. The first one always fits.
+    pub(crate) fn take(&mut self, bytes_max: usize, count_max: usize) -> Vec<T> {
+        let (mut taken, mut total) = (BTreeMap::new(), 0usize);
+        while let Some(next) = self.items.first_entry().filter(|_| taken.len() < count_max) {
+            total = total.saturating_add(next.get().0);
+            if total > bytes_max && !taken.is_empty() {
+                break;
+            }
+            let ((_, number), (_, item)) = next.remove_entry();
+            taken.insert(number, item);
+        }
+        taken.into_values().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn short_items_pass_long_ones_only_if_not_all_fit() {
+        let mut queue = Queue::new();
+        [90_000, 5_000, 300, 200, 60_000, 100].into_iter().for_each(|bytes| queue.push(bytes, bytes));
+        assert_eq!(queue.take(usize::MAX, 1), [300]);
+        assert_eq!(queue.take(10_000, 9), [5_000, 200, 100]);
+        assert_eq!([90_000, 80_000].map(|bytes| queue.pop_longer_than(bytes)), [None, Some(90_000)]);
+        assert_eq!((queue.take(1, 9), queue.is_empty()), (vec![60_000], true));
+    }
+}

@@ -1,0 +1,110 @@
+//! Forwarding while strangers' calls wait, and while a replica hangs.
+
+use crate::support::join::{BALANCE, meshed};
+use crate::support::net::{Caller, Endpoint, LONG, LONG_MS, Person, Rng, cbor, eventually, node, turn, wire};
+use crate::support::socket::Socket;
+use serde_json::json;
+use smt_api::error::ErrorKind;
+use smt_api::methods::CallFaucet;
+use smt_api::schema::{Faucet, WaitFor};
+use smt_api::wire::Decimal;
+use smt_harness::{Signal, probe};
+use smt_ledger::objects::KeyValue;
+use smt_types::{Canonical as _, ShardAddress};
+use std::time::{Duration, Instant};
+
+fn metric(endpoint: &Endpoint, name: &str) -> f64 {
+    probe::metrics(endpoint.client.url(), name).unwrap().iter().map(|(_, value)| value).sum()
+}
+
+#[test]
+fn calls_that_can_never_run_keep_no_other_client_of_a_follower_waiting() {
+    const STUCK: u64 = 250;
+    let _turn = turn();
+    let (home, _, network, net) = meshed("1");
+    let (_follower, following) = network.follower(&home, ShardAddress::ROOT, |_| {});
+    let mut socket = Socket::open(following.client.url());
+    let stranger = Caller { seq: 1, ..Caller::new(&following, Rng(1).key()) };
+    for lane in 0..STUCK {
+        let operation = hex::encode(Caller { lane, ..stranger.clone() }.sign("add", &json!(["n", 1])).to_bytes());
+        socket.send(lane, "smt_submitOperation", json!({ "operation": operation, "timeout_ms": LONG_MS }));
+    }
+    let held = || net.endpoints.iter().map(|replica| metric(replica, "smt_forwarded_held_bytes")).sum::<f64>();
+    eventually("the replicas hold all calls", LONG, || {
+        Some(()).filter(|()| held() >= (STUCK << 12) as f64).ok_or(held())
+    });
+
+    // Each of these would fail if it had to wait for the stranger's calls, and none is repeated.
+    let [alice, bob] = net.pair(ShardAddress::ROOT);
+    let signed = net.sign(&alice, 0, &bob, 5);
+    net.check_final(&signed, &following.submit(&signed, WaitFor::Final, 10_000).unwrap());
+    following.operate(&Caller::new(&following, Rng(2).key()).sign("add", &json!(["n", 1]))).unwrap();
+    assert_eq!(following.account(&alice).unwrap().balance.0, BALANCE - 5);
+    assert_eq!(socket.within(Duration::ZERO), None, "the stranger's calls still wait");
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn with_one_replica_hung_no_forwarded_payment_takes_over_a_second_and_the_faucet_pays_once() {
+    let _turn = turn();
+    let (home, _, mut network, net) = meshed("3");
+    let shards = net.shards();
+    let (_follower, following) = network.follower(&home, shards[0], |_| {});
+    let (replica, asks_faucet) = (net.at(node(shards[1], 0)), net.at(node(shards[2], 0)));
+    let [alice, bob] = net.pair(shards[0]);
+    let mut payments = (0..).map(|seq| net.sign(&alice, seq, &bob, 1));
+    for endpoint in [replica, &following] {
+        endpoint.pay(&payments.next().unwrap(), WaitFor::Final);
+    }
+
+    // All three endpoints ask this replica first.
+    network.running.get_mut(&node(shards[0], 0)).unwrap().process.signal(Signal::STOP);
+    let mut times = Vec::new();
+    for (endpoint, signed) in [replica, &following].into_iter().cycle().zip(payments).take(40) {
+        let began = Instant::now();
+        let submitted = endpoint.submit(&signed, WaitFor::Final, 5_000).unwrap();
+        times.push(began.elapsed());
+        net.check_final(&signed, &submitted);
+    }
+    println!("the first payments took {:?}, and the longest {:?}", &times[..4], times.iter().max());
+    assert!(times.iter().all(|time| *time < Duration::from_secs(1)), "{times:?}");
+
+    let payee = Person::in_shard(&mut Rng(3), shards[0]);
+    let wish = Faucet { address: payee.text(), amount: Some(Decimal(7)), wait: None, timeout_ms: None };
+    asks_faucet.client.call::<CallFaucet>(&wish).unwrap();
+    // A call that had reached the hung replica would be paid now.
+    network.running.get_mut(&node(shards[0], 0)).unwrap().process.signal(Signal::CONT);
+    net.wait_ready();
+    let woken = net.at(node(shards[0], 0));
+    woken.wait_epoch(net.at(node(shards[0], 1)).info().unwrap().epoch.0 + 10);
+    assert_eq!(woken.account(&payee).unwrap().balance.0, 7);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn with_a_whole_shard_hung_a_call_ends_at_its_deadline_and_its_outcome_is_unknown() {
+    let _turn = turn();
+    let (_home, _, mut network, net) = meshed("3");
+    let shards = net.shards();
+    let (endpoint, [alice, bob]) = (net.at(node(shards[1], 0)), net.pair(shards[0]));
+    let (object, signed) = (net.at(node(shards[0], 0)).info().unwrap().object, net.sign(&alice, 0, &bob, 1));
+    for replica in 0..3 {
+        network.running.get_mut(&node(shards[0], replica)).unwrap().process.signal(Signal::STOP);
+    }
+    let mut socket = Socket::open(endpoint.client.url());
+    let began = Instant::now();
+    socket.send(1, "smt_submitTransaction", json!({ "payment": wire(&signed), "timeout_ms": 1_000 }));
+    let read = json!({ "object": object, "method": KeyValue::method("get"), "arguments": cbor(&["n"]) });
+    socket.send(2, "smt_readObject", read);
+    for (id, seconds) in [(1, 4), (2, 6)] {
+        let reply = socket.next();
+        let error: smt_api::RpcError = serde_json::from_value(reply["error"].clone()).unwrap();
+        assert!(reply["id"] == id && began.elapsed() < Duration::from_secs(seconds), "{:?} {reply}", began.elapsed());
+        assert!(error.kind == ErrorKind::ShardUnavailable && error.message.contains("outcome is unknown"), "{error}");
+    }
+    // Payments of the other shards are still found, although the search meets the silent one first.
+    let [carol, dave] = net.pair(shards[2]);
+    let other = net.sign(&carol, 0, &dave, 1);
+    net.at(node(shards[2], 0)).pay(&other, WaitFor::Final);
+    endpoint.transaction(other.payment.id()).unwrap();
+}
