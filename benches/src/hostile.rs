@@ -1,12 +1,15 @@
 //! Three replica processes with public limits under all attacks at once, beside payments, a chat and a new replica that fetches the state.
+//! Strangers also attack a follower, whose honest client must be served all the same.
 //!
 //! With `--steady` nobody attacks, and the run shows whether memory and disk stay flat under load.
 
 mod attacks;
+mod strangers;
 mod usage;
 pub(crate) mod user;
 pub mod victim;
 
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{Scope, ScopedJoinHandle};
@@ -19,7 +22,7 @@ use smt_genesis::Shape;
 use smt_genesis::limits::Bounds;
 use smt_harness::{Home, Process, Ready, ports, probe};
 use smt_ledger::objects::{KeyValue, built_in};
-use smt_types::{Address, ShardAddress};
+use smt_types::{Address, Amount, ShardAddress};
 
 use crate::load::schedule::{to_f64, to_u64};
 use crate::load::{self, tps};
@@ -36,7 +39,14 @@ const PAYERS: u32 = 20_000;
 const FUNDED: u32 = PAYERS + 32;
 
 /// The sequencer knows that the first one is cheap. It cannot tell the second from the attackers' new objects.
-const CHATS: [&str; 2] = ["a chat in use", "a chat whose first call comes with the attacks"];
+const CHATS: [&str; 3] = [
+    "a chat in use",
+    "a chat whose first call comes with the attacks",
+    "the chat in use and payments, through a follower",
+];
+
+/// The funded account of the follower's honest client.
+const FOLLOWERS_CLIENT: u32 = 31;
 
 /// Units of storage of a chat, 16 MiB. They are also its weight when the shard is busy.
 const CHAT_UNITS: u32 = 256;
@@ -44,6 +54,9 @@ const CHAT_UNITS: u32 = 256;
 /// Its methods.
 const LATEST: u32 = 2;
 const POST: u32 = 4;
+
+/// Time for the public follower to start and to catch up.
+const FOLLOWER_START: Duration = Duration::from_secs(120);
 
 /// What each replica keeps of old epochs.
 const RETAIN_BYTES: u64 = 512 << 20;
@@ -94,12 +107,13 @@ struct Call {
 }
 
 impl Call {
-    /// Posts or reads, in turn.
-    fn make(user: &User, chat: Address, number: u32, start: Instant) -> Call {
+    /// Posts or reads, in turn. With a `payee`, every third call pays.
+    fn make(user: &mut User, chat: Address, payee: Option<Address>, number: u32, start: Instant) -> Call {
         let at_s = start.elapsed().as_secs_f64();
-        let (method, answer) = match number % 2 {
-            0 => ("post", user.call(chat, POST, &["hello, how is everybody today?".into()]).map(drop)),
-            _ => ("latest", user.read(chat, LATEST, &[20.into()]).map(drop)),
+        let (method, answer) = match (payee.filter(|_| number % 3 == 2), number % 2) {
+            (Some(payee), _) => ("pay", user.pay(payee, Amount(1), Vec::new())),
+            (None, 0) => ("post", user.call(chat, POST, &["hello, how is everybody today?".into()]).map(drop)),
+            (None, _) => ("latest", user.read(chat, LATEST, &[20.into()]).map(drop)),
         };
         let error = answer.err().map(|error| format!("{error:#}"));
         Call { method, at_s, took_s: start.elapsed().as_secs_f64() - at_s, error }
@@ -120,7 +134,7 @@ struct Bench<'a> {
 struct Seen {
     payments: Outcome,
     /// The calls of each of [`CHATS`].
-    chats: [Vec<Call>; 2],
+    chats: [Vec<Call>; 3],
     /// How long a new replica took to catch up, and the most memory that it had.
     fetch: Result<Option<(Duration, u64)>>,
     /// For each replica and second.
@@ -196,17 +210,24 @@ impl Bench<'_> {
         })
     }
 
+    /// Starts a follower that takes this machine for a proxy. Returns it with its endpoint.
+    fn follower(&self, name: &str, patience: Duration) -> Result<(Process, String)> {
+        let (home, listen) = (&self.home, format!("/ip4/127.0.0.1/tcp/{}", ports::reserve(1)?));
+        let mut command = home.node(name, &format!("--follow root --rpc 127.0.0.1:0 --listen {listen}"));
+        command.arg("--address-book").arg(home.path("net/network.toml")).env("SMT_RPC_PROXIES", "127.0.0.1");
+        command.args(["--retain-bytes", &self.options.retain_bytes().to_string()]);
+        let follower = Process::spawn(name, command, Some(&home.path(&format!("log/{name}.log"))))?;
+        let rpc = follower.ready::<Ready>(patience)?.rpc;
+        Ok((follower, rpc))
+    }
+
     /// Starts a follower after `delay`, and waits until it has caught up.
     fn fetch(&self, delay: Duration) -> Result<(Duration, u64)> {
         std::thread::sleep(delay);
         let (home, began, patience) = (&self.home, Instant::now(), delay.div_f64(2.0).max(Duration::from_secs(60)));
-        let listen = format!("/ip4/127.0.0.1/tcp/{}", ports::reserve(1)?);
-        let mut command = home.node("follower", &format!("--follow root --rpc 127.0.0.1:0 --listen {listen}"));
-        command.arg("--address-book").arg(home.path("net/network.toml"));
-        let follower = Process::spawn("the new replica", command, Some(&home.path("log/follower.log")))?;
+        let (follower, own) = self.follower("follower", patience)?;
         let epoch = |rpc: &str| probe::metrics(rpc, "smt_epoch ")?.first().map(|(_, epoch)| *epoch).context("no epoch");
-        let (own, other) =
-            (follower.ready::<Ready>(patience)?.rpc, self.victim.endpoints.first().context("no replica")?);
+        let other = self.victim.endpoints.first().context("no replica")?;
         smt_harness::eventually("the new replica has caught up", patience, || {
             let (newest, own) = (epoch(&format!("http://{other}"))?, epoch(&own)?);
             ensure!(own + 2.0 >= newest, "it is at epoch {own} of {newest}");
@@ -215,10 +236,17 @@ impl Bench<'_> {
         Ok((began.elapsed(), Usage::of(follower.pid(), &home.state("follower"))?.memory_peak))
     }
 
-    /// Runs the attacks' rounds, payments and the chat together.
-    fn watch(&self, rounds: Vec<Round>, [used, new]: [Address; 2], rate: f64, seconds: u32) -> Result<Seen> {
+    /// Runs the attacks' rounds, payments and the chat together. `public` is the endpoint of a follower.
+    fn watch(
+        &self,
+        rounds: Vec<Round>,
+        public: SocketAddr,
+        [used, new]: [Address; 2],
+        rate: f64,
+        seconds: u32,
+    ) -> Result<Seen> {
         let users = (100..103).map(|number| self.victim.user(number)).collect::<Result<Vec<_>>>()?;
-        let newcomer = self.victim.user(103)?;
+        let (newcomer, outsider) = (self.victim.user(103)?, self.victim.user(FOLLOWERS_CLIENT)?.at(public));
         std::thread::scope(|scope| {
             let attack = |((mut round, attack), index): ((Round, &'static attacks::Attack), u32)| {
                 let stranger = move |number| self.victim.stranger(index, number);
@@ -234,13 +262,23 @@ impl Bench<'_> {
                     );
                     self.victim.user(number.saturating_add(1_000))?.fire(std::iter::repeat_n(add, 50))
                 }));
+            } else {
+                for ((_, request), number) in strangers::REQUESTS.into_iter().zip(1..) {
+                    let stranger = self.victim.stranger(0, number)?;
+                    let rounds = strangers::rounds(public, number, move || request(&stranger, used));
+                    others.push(self.every(scope, Duration::from_millis(500), rounds));
+                }
             }
             let start = Instant::now();
-            let chatter = |user: User, chat| {
-                self.every(scope, Duration::from_millis(500), move |number| Ok(Call::make(&user, chat, number, start)))
+            let chatter = |mut user: User, chat, payee| {
+                self.every(scope, Duration::from_millis(500), move |number| {
+                    Ok(Call::make(&mut user, chat, payee, number, start))
+                })
             };
-            let chatters: Vec<_> = users.into_iter().map(|user| chatter(user, used)).collect();
-            let newcomer = chatter(newcomer, new);
+            let chatters: Vec<_> = users.into_iter().map(|user| chatter(user, used, None)).collect();
+            let newcomer = chatter(newcomer, new, None);
+            let payee = smt_genesis::load_account(1, ShardAddress::ROOT, PAYERS).public().address();
+            let outsider = chatter(outsider, used, Some(payee));
             let meter = |(pid, state): (u32, PathBuf)| {
                 self.every(scope, Duration::from_secs(1), move |_| Usage::of(pid, &state))
             };
@@ -251,7 +289,11 @@ impl Bench<'_> {
             let fetch = fetch.map(join).transpose();
             self.is_over.store(true, Ordering::Relaxed);
             others.into_iter().try_for_each(|thread| join(thread).map(drop))?;
-            let chats = [chatters.into_iter().map(join).collect::<Result<Vec<_>>>()?.concat(), join(newcomer)?];
+            let chats = [
+                chatters.into_iter().map(join).collect::<Result<Vec<_>>>()?.concat(),
+                join(newcomer)?,
+                join(outsider)?,
+            ];
             Ok(Seen { payments: payments?, chats, fetch, usage: meters.into_iter().map(join).collect::<Result<_>>()? })
         })
     }
@@ -357,15 +399,19 @@ pub fn run(options: &Options) -> Result<()> {
     let rate = bench.rate()?;
     let usual = if options.steady { 1_200 } else { 600 };
     let seconds = options.duration.unwrap_or(if options.short { 8 } else { usual });
+    let (mut follower, public) = bench.follower("public", FOLLOWER_START)?;
+    probe::wait_ready(&public, FOLLOWER_START)?;
     let (mut rounds, mut calm) = (Vec::new(), None);
     if !options.steady {
         rounds = bench.victim.arm()?;
         let flags = format!("--live-signed --rate {rate} --duration {}", seconds.min(60));
         calm = (!options.short).then(|| bench.pay(&flags)).transpose()?;
         println!("attacks: {}", ATTACKS.iter().map(|attack| attack.name).collect::<Vec<_>>().join(", "));
+        println!("attacks on a follower: {}", strangers::REQUESTS.map(|(name, _)| name).join(", "));
     }
     println!("{rate:.0} payments a second for {seconds} s");
-    let seen = bench.watch(rounds, chats, rate, seconds);
+    let seen = bench.watch(rounds, public.trim_start_matches("http://").parse()?, chats, rate, seconds);
+    follower.check_running()?;
     if let Some(failure) = processes.failure() {
         anyhow::bail!(failure);
     }

@@ -26,7 +26,7 @@ const OFFER: Amount = Amount(1 << 43);
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Calls of one request.
-const BATCH: usize = 50;
+pub(super) const BATCH: usize = 50;
 
 /// Every call has a lane of its own, which costs the shard most.
 static LANES: AtomicU64 = AtomicU64::new(0);
@@ -74,6 +74,11 @@ impl User {
         User { registry: registry_of(shard), prefix, ..self }
     }
 
+    /// The same at another endpoint.
+    pub(crate) fn at(self, rpc: SocketAddr) -> User {
+        User { rpc, client: client(rpc), ..self }
+    }
+
     /// Makes it resubmit calls, as the client libraries do.
     pub(crate) fn patient(self) -> User {
         User { patience: PATIENCE, ..self }
@@ -99,14 +104,14 @@ impl User {
         })
     }
 
-    /// The parameters of `smt_submitOperation` for a new call.
-    fn sign(&self, object: Address, method: u32, arguments: &[Cbor], timeout_ms: u32) -> Value {
+    /// The parameters of `smt_submitOperation` for a call in a new lane. It can run only with seq 0.
+    pub(super) fn sign(&self, object: Address, method: u32, arguments: &[Cbor], seq: Seq, timeout_ms: u32) -> Value {
         let operation = Operation {
             network: self.network,
             object,
             caller: self.key.public(),
             lane: LANES.fetch_add(1, Ordering::Relaxed),
-            seq: Seq(0),
+            seq,
             expires_us: Clock::start().now().saturating_add(CALL_US),
             fuel: MAX_REGISTRY_FUEL,
             method,
@@ -117,7 +122,7 @@ impl User {
 
     /// Calls a mutator, and returns its answer.
     pub(crate) fn call(&self, object: Address, method: u32, arguments: &[Cbor]) -> Result<Vec<u8>> {
-        self.answer("smt_submitOperation", &self.sign(object, method, arguments, 30_000))
+        self.answer("smt_submitOperation", &self.sign(object, method, arguments, Seq(0), 30_000))
     }
 
     fn answer(&self, method: &'static str, params: &Value) -> Result<Vec<u8>> {
@@ -127,7 +132,7 @@ impl User {
 
     /// Sends calls without waiting for their outcomes.
     pub(crate) fn fire(&self, calls: impl Iterator<Item = (Address, u32, Vec<Cbor>)>) -> Result<()> {
-        let sign = |(object, method, arguments): (_, _, Vec<Cbor>)| self.sign(object, method, &arguments, 1);
+        let sign = |(object, method, arguments): (_, _, Vec<Cbor>)| self.sign(object, method, &arguments, Seq(0), 1);
         self.batch("smt_submitOperation", &calls.map(sign).collect::<Vec<_>>())
     }
 
@@ -171,11 +176,11 @@ impl User {
         Ok(object)
     }
 
-    fn text(&self, address: &Address) -> String {
+    pub(super) fn text(&self, address: &Address) -> String {
         smt_api::convert::address_text(address, self.prefix).0
     }
 
-    fn reading(&self, object: Address, method: u32, arguments: &[Cbor]) -> Value {
+    pub(super) fn reading(&self, object: Address, method: u32, arguments: &[Cbor]) -> Value {
         json!({ "object": self.text(&object), "method": method, "arguments": hex::encode(encode(arguments)) })
     }
 }

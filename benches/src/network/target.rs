@@ -169,13 +169,21 @@ pub(crate) fn retry<T>(began: Instant, patience: Duration, call: impl Fn() -> Re
     }
 }
 
-/// Sends a JSON-RPC request or batch over a connection of its own, and waits for the reply.
-pub(crate) fn post(rpc: SocketAddr, request: &str) -> Result<Value> {
+/// Sends a JSON-RPC request or batch over a connection of its own. `headers`: further lines of the head.
+pub(crate) fn send(rpc: SocketAddr, headers: &str, request: &str) -> Result<TcpStream> {
     let mut stream = TcpStream::connect(rpc)?;
     stream.set_read_timeout(Some(Duration::from_secs(60)))?;
+    stream.set_write_timeout(Some(Duration::from_secs(60)))?;
     let length = request.len();
-    let head = format!("POST / HTTP/1.1\r\nhost: {rpc}\r\nconnection: close\r\ncontent-length: {length}\r\n\r\n");
+    let head =
+        format!("POST / HTTP/1.1\r\nhost: {rpc}\r\nconnection: close\r\n{headers}content-length: {length}\r\n\r\n");
     write!(stream, "{head}{request}")?;
+    Ok(stream)
+}
+
+/// The same, and waits for the reply.
+pub(crate) fn post(rpc: SocketAddr, request: &str) -> Result<Value> {
+    let mut stream = send(rpc, "", request)?;
     let mut text = String::new();
     stream.read_to_string(&mut text)?;
     let (_, body) = text.split_once("\r\n\r\n").context("no answer")?;

@@ -34,6 +34,7 @@ mod bad_input;
 mod crash_power_loss;
 mod crash_restart;
 mod deploy;
+mod endpoint_fuzzer;
 mod explorer_files;
 mod first_start;
 mod founding;

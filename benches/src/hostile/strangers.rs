@@ -1,0 +1,58 @@
+//! Attacks on a follower's endpoint, by strangers without money. The follower takes this machine for a proxy, so each stranger has an
+//! address of his own and meets the usual limits.
+
+use std::collections::VecDeque;
+use std::net::{SocketAddr, TcpStream};
+
+use anyhow::Result;
+use serde_json::{Value, json};
+use smt_types::{Address, Seq};
+
+use super::user::{BATCH, User};
+use super::{LATEST, POST};
+use crate::network::target::send;
+
+/// Connections that a stranger keeps open without reading their answers. An address may have 64.
+const OPEN_MAX: usize = 48;
+
+/// Makes the body of a request, from the stranger and the address of a chat.
+type Request = fn(&User, Address) -> String;
+
+pub(super) const REQUESTS: [(&str, Request); 5] = [
+    ("calls that can never run", |user, chat| {
+        batch("smt_submitOperation", || user.sign(chat, POST, &["x".into()], Seq(1), 60_000))
+    }),
+    ("reads that wait for the future", |user, chat| {
+        let mut read = user.reading(chat, LATEST, &[20.into()]);
+        read.as_object_mut().map(|fields| fields.insert("after".into(), u64::MAX.to_string().into()));
+        batch("smt_readObject", || read.clone())
+    }),
+    ("long answers that nobody reads", |user, chat| {
+        batch("smt_getObjectState", || json!({ "object": user.text(&chat) }))
+    }),
+    ("long texts for numbers", |_, _| call("smt_submitOperation", json!({ "timeout_ms": "\x7f".repeat(1_000_000) }))),
+    ("lists of empty objects", |_, _| call("smt_getAccount", json!({ "address": vec![json!({}); 300_000] }))),
+];
+
+fn call(method: &str, params: Value) -> String {
+    json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params }).to_string()
+}
+
+fn batch(method: &str, params: impl Fn() -> Value) -> String {
+    format!("[{}]", (0..BATCH).map(|_| call(method, params())).collect::<Vec<_>>().join(","))
+}
+
+/// The rounds of the stranger with this number. Each sends a request, and leaves its connection open.
+pub(super) fn rounds(
+    rpc: SocketAddr,
+    number: u32,
+    request: impl Fn() -> String + Send,
+) -> impl FnMut(u32) -> Result<()> + Send {
+    let mut open: VecDeque<TcpStream> = VecDeque::new();
+    move |_| {
+        // The follower may close a connection of his at any time.
+        open.extend(send(rpc, &format!("x-forwarded-for: 192.0.2.{number}\r\n"), &request()));
+        open.drain(..open.len().saturating_sub(OPEN_MAX));
+        Ok(())
+    }
+}
