@@ -25,11 +25,11 @@ use crate::codec::{Codec, Reading};
 use crate::config::{
     OTHER_PEER_REQUESTS_MAX, OTHER_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX, SpawnError, SwarmConfig, TOPICS_MAX,
 };
-use crate::frames::{self, Parts};
 use crate::handle::Shared;
 use crate::handshake::members_only::MembersOnly;
 use crate::handshake::upgrade::{Handshake, Hello};
 use crate::inbox::Delivery;
+use crate::messages::{self, Parts};
 use crate::traffic::Counted;
 
 type TopicFilter = gossipsub::MaxCountSubscriptionFilter<gossipsub::WhitelistSubscriptionFilter>;
@@ -55,7 +55,7 @@ pub(crate) struct Behaviour {
 pub(crate) struct Talk {
     pub(crate) exchange: request_response::Behaviour<Codec>,
     pub(crate) gossip: Gossip,
-    pub(crate) frames: frames::Behaviour,
+    pub(crate) messages: messages::Behaviour,
 }
 
 /// Runs connection tasks on the ambient runtime and reports a panic. libp2p itself would keep the connection as established for ever, since
@@ -166,13 +166,13 @@ fn behaviour(
         .with_interval(Duration::from_secs(5))
         // Longer than a machine busy proving leaves a task waiting: a false alarm costs a connection.
         .with_timeout(Duration::from_secs(20));
-    let frames = frames::Behaviour::new(Parts {
-        protocol: name("frames")?,
+    let messages = messages::Behaviour::new(Parts {
+        protocol: name("messages")?,
         shared: Arc::clone(shared),
         delivery: delivery.clone(),
         reading,
     });
-    let talk = Talk { exchange, gossip: gossip(config)?, frames };
+    let talk = Talk { exchange, gossip: gossip(config)?, messages };
     let others_max = usize::try_from(config.limits.other_peers_max).unwrap_or(usize::MAX);
     let talk = MembersOnly::new(talk, Arc::clone(shared), Arc::clone(&config.admission), others_max, config.ask_only);
     Ok(Behaviour { talk, ping: ping::Behaviour::new(ping), other_exchange })

@@ -5,7 +5,7 @@
 //! ```
 //!
 //! Buffers grow with the bytes that arrive, not with the announced length: a peer has to send a megabyte to make us hold one. Bodies above
-//! [`FREE_BYTES`] use one budget for all peers, which frames use too.
+//! [`FREE_BYTES`] use one budget for all peers, which one-way messages use too.
 
 use std::{io, sync::Arc};
 

@@ -6,7 +6,7 @@ use libp2p::{Multiaddr, PeerId, identity::Keypair, multiaddr::Protocol};
 
 use crate::handshake::{Admission, NetworkTag};
 
-/// Most bytes of a request's body, and of a frame of one-way messages.
+/// Most bytes of a request's body.
 pub const REQUEST_BYTES_MAX: usize = 4 << 20;
 /// Most bytes of a response's body.
 pub const RESPONSE_BYTES_MAX: usize = 8 << 20;
@@ -14,8 +14,8 @@ pub const RESPONSE_BYTES_MAX: usize = 8 << 20;
 pub const OTHER_REQUEST_BYTES_MAX: usize = 132 << 10;
 /// Most requests under way on the connection of a peer that is no committee member.
 pub const OTHER_PEER_REQUESTS_MAX: usize = 4;
-/// Most bytes of a one-way message: a frame less its length prefix.
-pub const MESSAGE_BYTES_MAX: usize = REQUEST_BYTES_MAX - 4;
+/// Most bytes of a one-way message.
+pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
 /// Most bytes of a gossiped body: libp2p's 64 KiB less room for the topic and the envelope.
 pub const GOSSIP_BODY_BYTES_MAX: usize = 63 << 10;
 /// Most topics of a swarm. Gossipsub ≥ 0.50 ignores subscriptions beyond 100 topics of a peer without a word, so more is refused at the start.
@@ -82,20 +82,18 @@ pub struct Limits {
     pub outbox_count_max: usize,
     /// Bytes of one-way messages waiting per peer; the oldest is dropped beyond. A message larger than this is refused.
     pub outbox_bytes_max: usize,
-    /// A one-way message that waited longer for its first sending is dropped: a peer back after an hour needs state sync, not old votes.
+    /// A one-way message that has waited longer for a slow link or a slow peer is dropped.
     pub message_age_max: Duration,
-    /// The same until the peer first answers on a new stream. The protocol repeats what it still needs, so the backlog for an absent peer is
-    /// mostly repetitions, which it would verify and answer before anything new. On a slow link that works, messages must wait longer.
+    /// A new stream starts without the messages that have waited longer, and a receiver drops a stream that has stalled for longer. The
+    /// application retransmits what it still needs, so a backlog is mostly repetitions, which the peer would verify before anything new.
     pub backlog_age_max: Duration,
-    /// A frame without an acknowledgement is sent again until it is this old.
-    pub frame_age_max: Duration,
-    /// Time for a request, its answer included, after which libp2p gives the stream up.
+    /// Time for a request, its answer included, after which libp2p gives the stream up. Each 64 KiB of a one-way message may take as long.
     pub stream_timeout: Duration,
     /// Our requests under way per peer.
     pub requests_per_peer_max: usize,
     /// Events waiting for the application.
     pub inbox_count_max: usize,
-    /// Bytes of bodies waiting for the application; at least one frame's worth is always allowed.
+    /// Bytes of bodies waiting for the application; one body is always allowed, however large.
     pub inbox_bytes_max: usize,
     /// Bytes of bodies above 132 KiB being read at one time, over all peers.
     pub reading_bytes_max: usize,
@@ -124,7 +122,6 @@ impl Default for Limits {
             outbox_bytes_max: 16 << 20,
             message_age_max: Duration::from_secs(30),
             backlog_age_max: Duration::from_secs(3),
-            frame_age_max: Duration::from_secs(45),
             stream_timeout: Duration::from_secs(20),
             requests_per_peer_max: 8,
             inbox_count_max: 1_024,

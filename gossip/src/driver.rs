@@ -54,7 +54,7 @@ struct Question {
 struct Link {
     connections: usize,
     questions: usize,
-    /// Failures in a row: failed dials, and connections without an acknowledged frame.
+    /// Failures in a row: failed dials, and connections that never answered a ping.
     failures: u32,
     /// When to dial it.
     due: Option<Instant>,

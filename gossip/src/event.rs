@@ -142,7 +142,7 @@ pub struct ReplyError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SendError {
-    /// Larger than a frame or an outbox.
+    /// Larger than [`crate::MESSAGE_BYTES_MAX`] or an outbox.
     #[error("message of {got} bytes, at most {max} can be sent")]
     TooLarge {
         /// Bytes given.

@@ -17,8 +17,8 @@ use crate::config::{
     GOSSIP_BODY_BYTES_MAX, Limits, MESSAGE_BYTES_MAX, OTHER_REQUEST_BYTES_MAX, PeerAddr, REQUEST_BYTES_MAX,
 };
 use crate::event::{Answer, GossipId, PublishError, RequestError, SendError, Verdict};
-use crate::frames::queue::SendQueue;
 use crate::handshake::HandshakeResults;
+use crate::outbox::Outbox;
 
 /// What is known of a peer.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,21 +41,19 @@ pub struct PeerStatus {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 #[non_exhaustive]
 pub struct Stats {
-    /// One-way messages acknowledged by their receivers.
+    /// One-way messages written to a connection.
     pub messages_sent: u64,
     /// One-way messages handed to the application.
     pub messages_received: u64,
     /// One-way messages dropped because an outbox was full.
     pub messages_overflowed: u64,
-    /// One-way messages dropped because they could not be delivered in time.
+    /// One-way messages dropped because they waited too long or their stream failed.
     pub messages_expired: u64,
     /// Bytes written to all connections.
     pub bytes_sent: u64,
     /// Bytes read from them.
     pub bytes_received: u64,
-    /// Frames sent again.
-    pub frames_retried: u64,
-    /// Questions, and news of connections, refused because the application is behind.
+    /// Questions, and news of connections, refused because the application is behind, and large messages refused for lack of memory.
     pub inbound_refused: u64,
     /// Gossip handed to the application.
     pub gossip_received: u64,
@@ -77,7 +75,6 @@ pub(crate) struct Counters {
     pub(crate) messages_expired: AtomicU64,
     pub(crate) bytes_sent: AtomicU64,
     pub(crate) bytes_received: AtomicU64,
-    pub(crate) frames_retried: AtomicU64,
     pub(crate) inbound_refused: AtomicU64,
     pub(crate) gossip_received: AtomicU64,
     pub(crate) gossip_ignored: AtomicU64,
@@ -133,7 +130,7 @@ pub(crate) struct Peer {
     pub(crate) version: Option<u16>,
     pub(crate) round_trip: Option<Duration>,
     pub(crate) topics: BTreeSet<String>,
-    pub(crate) queue: Arc<SendQueue>,
+    pub(crate) outbox: Arc<Outbox>,
 }
 
 impl Peer {
@@ -144,7 +141,7 @@ impl Peer {
             version: None,
             round_trip: None,
             topics: BTreeSet::new(),
-            queue: Arc::new(SendQueue::new(limits)),
+            outbox: Arc::new(Outbox::new(limits)),
         }
     }
 }
@@ -198,11 +195,11 @@ impl Shared {
         self.book.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The queue of a peer; an unknown peer gets an entry.
-    pub(crate) fn queue(&self, peer: PeerId) -> Arc<SendQueue> {
+    /// The outbox of a peer; an unknown peer gets an entry.
+    pub(crate) fn outbox(&self, peer: PeerId) -> Arc<Outbox> {
         let mut book = self.book();
         let entry = book.peers.entry(peer).or_insert_with(|| Peer::new(&self.limits));
-        Arc::clone(&entry.queue)
+        Arc::clone(&entry.outbox)
     }
 }
 
@@ -304,8 +301,8 @@ impl SwarmHandle {
         let max = MESSAGE_BYTES_MAX.min(self.shared.limits.outbox_bytes_max);
         let too_large = bodies.iter().map(Bytes::len).find(|got| *got > max);
         bodies.retain(|body| body.len() <= max);
-        let queue = self.shared.book().peers.get(&peer).map(|entry| Arc::clone(&entry.queue));
-        let dropped = queue.map(|queue| queue.push_all(Instant::now(), bodies));
+        let outbox = self.shared.book().peers.get(&peer).map(|entry| Arc::clone(&entry.outbox));
+        let dropped = outbox.map(|outbox| outbox.push(Instant::now(), bodies));
         count(&self.shared.counters.messages_overflowed, dropped.unwrap_or(0));
         match too_large {
             Some(got) => Err(SendError::TooLarge { got, max }),
@@ -414,7 +411,7 @@ impl SwarmHandle {
                 connected: peer.version.is_some(),
                 version: peer.version,
                 round_trip: peer.round_trip,
-                waiting: peer.queue.waiting(),
+                waiting: peer.outbox.len(),
             })
             .collect();
         drop(book);
@@ -442,7 +439,6 @@ impl SwarmHandle {
             messages_expired: read(&counters.messages_expired),
             bytes_sent: read(&counters.bytes_sent),
             bytes_received: read(&counters.bytes_received),
-            frames_retried: read(&counters.frames_retried),
             inbound_refused: read(&counters.inbound_refused),
             gossip_received: read(&counters.gossip_received),
             gossip_ignored: read(&counters.gossip_ignored),

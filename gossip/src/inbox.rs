@@ -1,6 +1,6 @@
 //! Events on their way to the application, bounded by count and bytes.
 //!
-//! What does not fit is *held*: a frame by its connection, which reads nothing more meanwhile, so that the sender soon stops; everything else by
+//! What does not fit is *held*: a message by its connection, which reads nothing more meanwhile, so that the sender soon stops; everything else by
 //! the swarm's task, up to a bound.
 
 use std::{

@@ -1,16 +1,16 @@
-//! The network between nodes, on libp2p: connections, retries and memory limits. It does not know what the bytes mean.
+//! The network between nodes, on libp2p: connections, redialling and memory limits. It does not know what the bytes mean.
 //!
 //! [`spawn`] starts a swarm: one task that owns libp2p, and one more for each connection. [`SwarmHandle`]s talk to them over bounded
 //! queues, and [`EventReceiver`] returns what arrived. There are three ways to send:
 //!
-//! * [`SwarmHandle::send`]: one-way messages to one peer, in order. A message leaves at once while few frames are under way, and otherwise
-//!   with others in the next frame. A frame without an acknowledgement is sent again until it is [`Limits::frame_age_max`] old, so a message
-//!   may be lost or arrive twice.
+//! * [`SwarmHandle::send`]: one-way messages to one peer, in order on each connection. A message leaves at once, together with any others
+//!   that wait. It is sent at most once and may be lost, so the application must retransmit what it still needs. After a stall of more than
+//!   [`Limits::backlog_age_max`], the backlog is dropped instead of delivered.
 //! * [`SwarmHandle::request`]: a request and its response, for what is large or needs a reply.
 //! * [`SwarmHandle::publish`]: gossip to all subscribers of a topic. Gossip is passed on only after the application's [`Verdict::Accept`].
 //!
-//! All memory is bounded: outboxes, frames under way, bodies being read, events waiting for the application. When the application is slow,
-//! each connection holds one frame and stops reading; requests are refused and gossip is dropped. Pings and responses go on.
+//! All memory is bounded: outboxes, Yamux's buffers, bodies being read, events waiting for the application. When the application is slow,
+//! each connection holds one message and stops reading; requests are refused and gossip is dropped. Pings and responses go on.
 //!
 //! Each connection begins with a handshake ([`Admission`]). Peers of another network are disconnected. Committee members may do all of the
 //! above; other peers may only send a few small requests ([`SwarmEvent::OtherRequest`]) and receive nothing else.
@@ -23,10 +23,10 @@ mod codec;
 mod config;
 mod driver;
 mod event;
-mod frames;
 mod handle;
 mod handshake;
 mod inbox;
+mod messages;
 mod outbox;
 mod traffic;
 #[doc(hidden)]

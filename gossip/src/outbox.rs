@@ -2,95 +2,143 @@
 
 use std::{
     collections::VecDeque,
+    sync::{Mutex, MutexGuard, PoisonError},
+    task::{Context, Poll, Waker},
     time::{Duration, Instant},
 };
 
 use bytes::Bytes;
+use libp2p::swarm::ConnectionId;
 
-use crate::frames::wire::{MESSAGES_MAX, PREFIX_BYTES, encode_message, seal};
+use crate::config::Limits;
 
-/// Most bytes of a frame with several messages; larger frames only delay the acknowledgement. A larger message gets its own frame.
-const FRAME_BYTES: usize = 256 << 10;
+/// Most bytes of the messages that share one write. A larger message is written alone.
+const WRITE_BYTES_MAX: usize = 256 << 10;
 
-/// Bounded by count and bytes. The oldest message is dropped for the newest, which is more useful to the peer.
+/// A queue that is bounded by count and bytes. The oldest message is dropped for the newest, which is more useful to the peer. The
+/// application's handle and the connections to the peer share it.
 #[derive(Debug)]
 pub(crate) struct Outbox {
-    waiting: VecDeque<(Instant, Bytes)>,
-    bytes: usize,
     count_max: usize,
     bytes_max: usize,
+    state: Mutex<State>,
 }
 
-/// Messages on their way, encoded.
-#[derive(Debug, Clone)]
-pub(crate) struct Frame {
-    /// Prefix and body, see [`crate::frames::wire`].
-    pub(crate) bytes: Bytes,
-    pub(crate) count: u64,
-    /// When it was first sent: bounds how long it is sent again.
-    pub(crate) first_sent: Instant,
-    pub(crate) attempts: u32,
+#[derive(Debug, Default)]
+struct State {
+    waiting: VecDeque<(Instant, Bytes)>,
+    bytes: usize,
+    /// The connections that have a stream, the newest stream last.
+    writers: Vec<(ConnectionId, Waker)>,
 }
 
 impl Outbox {
-    pub(crate) fn new(count_max: usize, bytes_max: usize) -> Self {
-        Self { waiting: VecDeque::new(), bytes: 0, count_max, bytes_max }
+    pub(crate) fn new(limits: &Limits) -> Self {
+        Self { count_max: limits.outbox_count_max, bytes_max: limits.outbox_bytes_max, state: Mutex::default() }
     }
 
-    /// Takes a message; returns how many older ones were dropped for it.
-    pub(crate) fn push(&mut self, now: Instant, message: Bytes) -> u64 {
-        let mut dropped = 0u64;
-        self.bytes = self.bytes.saturating_add(message.len());
-        self.waiting.push_back((now, message));
-        while (self.waiting.len() > self.count_max || self.bytes > self.bytes_max) && self.pop().is_some() {
-            dropped = dropped.saturating_add(1);
+    /// Adds messages, and returns how many older ones were dropped for them.
+    pub(crate) fn push(&self, now: Instant, messages: Vec<Bytes>) -> u64 {
+        let mut state = self.state();
+        // If messages wait already, the writer has been woken or is busy.
+        let writer = state.writers.last().filter(|_| state.waiting.is_empty()).map(|(_, task)| task.clone());
+        for message in messages {
+            state.bytes = state.bytes.saturating_add(message.len());
+            state.waiting.push_back((now, message));
+        }
+        let dropped = state.drop_while(|state| state.waiting.len() > self.count_max || state.bytes > self.bytes_max);
+        drop(state);
+        if let Some(task) = writer {
+            task.wake();
         }
         dropped
     }
 
     /// Drops the messages that have waited longer than `age_max`, and returns their number.
-    pub(crate) fn expire(&mut self, now: Instant, age_max: Duration) -> u64 {
-        let mut stale = 0u64;
-        while let Some((since, _)) = self.waiting.front() {
-            if now.saturating_duration_since(*since) <= age_max {
-                break;
-            }
-            self.pop();
-            stale = stale.saturating_add(1);
-        }
-        stale
+    pub(crate) fn expire(&self, now: Instant, age_max: Duration) -> u64 {
+        let is_old = |(since, _): &(Instant, Bytes)| now.saturating_duration_since(*since) > age_max;
+        self.state().drop_while(|state| state.waiting.front().is_some_and(is_old))
     }
 
-    /// The next frame, oldest message first, and how many messages were dropped for their age.
-    pub(crate) fn frame(&mut self, now: Instant, age_max: Duration) -> (Option<Frame>, u64) {
-        let stale = self.expire(now, age_max);
-        let size = self.bytes.saturating_add(self.waiting.len().saturating_mul(4)).saturating_add(PREFIX_BYTES);
-        let mut bytes = Vec::with_capacity(size.min(FRAME_BYTES));
-        bytes.extend_from_slice(&[0; PREFIX_BYTES]);
-        let mut count = 0usize;
-        while let Some((_, message)) = self.waiting.front() {
-            let grown = bytes.len().saturating_add(message.len()).saturating_add(4);
-            if count > 0 && (grown > FRAME_BYTES || count >= MESSAGES_MAX) {
+    /// Takes the messages for one write, oldest first.
+    pub(crate) fn take(&self) -> Vec<Bytes> {
+        let mut state = self.state();
+        let (mut messages, mut bytes) = (Vec::new(), 0usize);
+        while let Some((_, next)) = state.waiting.front() {
+            bytes = bytes.saturating_add(next.len());
+            if bytes > WRITE_BYTES_MAX && !messages.is_empty() {
                 break;
             }
-            let encoded = encode_message(&mut bytes, message);
-            debug_assert!(encoded, "send refuses what does not fit a frame");
-            self.pop();
-            count = count.saturating_add(1);
+            messages.extend(state.pop());
         }
-        let sealed = seal(&mut bytes);
-        debug_assert!(sealed, "send refuses what does not fit a frame");
-        let frame = (count > 0).then(|| Frame {
-            bytes: Bytes::from(bytes),
-            count: u64::try_from(count).unwrap_or(u64::MAX),
-            first_sent: now,
-            attempts: 0,
-        });
-        (frame, stale)
+        messages
     }
 
     pub(crate) fn len(&self) -> usize {
-        self.waiting.len()
+        self.state().waiting.len()
+    }
+
+    /// Registers the stream that `connection` has just opened.
+    pub(crate) fn writer(&self, connection: ConnectionId) -> Writer<'_> {
+        self.state().writers.push((connection, Waker::noop().clone()));
+        Writer { outbox: self, connection }
+    }
+
+    /// Code under this lock only moves bytes, so the queue stays usable after a panic.
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// A stream's claim on the outbox. Only the newest stream writes, so that two connections do not interleave messages, and a peer that has
+/// reconnected need not wait until its old connection times out.
+#[derive(Debug)]
+pub(crate) struct Writer<'a> {
+    outbox: &'a Outbox,
+    connection: ConnectionId,
+}
+
+impl Writer<'_> {
+    /// Ready when messages wait and this is the newest stream.
+    pub(crate) fn poll_ready(&self, cx: &Context<'_>) -> Poll<()> {
+        let mut state = self.outbox.state();
+        if self.is_newest(&state) && !state.waiting.is_empty() {
+            return Poll::Ready(());
+        }
+        if let Some((_, task)) = state.writers.iter_mut().find(|(id, _)| *id == self.connection) {
+            task.clone_from(cx.waker());
+        }
+        Poll::Pending
+    }
+
+    /// Drops all messages if this is the newest stream, and returns their number.
+    pub(crate) fn clear(self) -> u64 {
+        self.outbox.state().drop_while(|state| self.is_newest(state))
+    }
+
+    fn is_newest(&self, state: &State) -> bool {
+        state.writers.last().is_some_and(|(id, _)| *id == self.connection)
+    }
+}
+
+impl Drop for Writer<'_> {
+    fn drop(&mut self) {
+        let mut state = self.outbox.state();
+        state.writers.retain(|(id, _)| *id != self.connection);
+        if let Some((_, successor)) = state.writers.last() {
+            successor.wake_by_ref();
+        }
+    }
+}
+
+impl State {
+    /// Drops the oldest message as long as `condition` holds, and returns how many were dropped.
+    fn drop_while(&mut self, condition: impl Fn(&Self) -> bool) -> u64 {
+        let mut dropped = 0u64;
+        while condition(self) && self.pop().is_some() {
+            dropped = dropped.saturating_add(1);
+        }
+        dropped
     }
 
     fn pop(&mut self) -> Option<Bytes> {
@@ -107,52 +155,52 @@ impl Outbox {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::frames::wire::decode_messages;
 
-    const LONG: Duration = Duration::from_secs(60);
+    fn bounded(outbox_count_max: usize, outbox_bytes_max: usize) -> Outbox {
+        Outbox::new(&Limits { outbox_count_max, outbox_bytes_max, ..Limits::default() })
+    }
 
     #[test]
     fn oldest_is_dropped_when_count_or_bytes_run_out() {
         let now = Instant::now();
-        let mut by_count = Outbox::new(2, 100);
-        assert_eq!(by_count.push(now, Bytes::from_static(b"a")), 0);
-        assert_eq!(by_count.push(now, Bytes::from_static(b"b")), 0);
-        assert_eq!(by_count.push(now, Bytes::from_static(b"c")), 1);
-        let frame = by_count.frame(now, LONG).0.unwrap();
-        assert_eq!(decode_messages(&frame.bytes.slice(PREFIX_BYTES..)).unwrap(), ["b", "c"]);
+        let by_count = bounded(2, 100);
+        assert_eq!(by_count.push(now, vec!["a".into(), "b".into()]), 0);
+        assert_eq!(by_count.push(now, vec!["c".into()]), 1);
+        assert_eq!(by_count.take(), ["b", "c"]);
 
-        let mut by_bytes = Outbox::new(10, 5);
-        by_bytes.push(now, Bytes::from_static(b"xxx"));
-        by_bytes.push(now, Bytes::from_static(b"y"));
-        assert_eq!(by_bytes.push(now, Bytes::from_static(b"zzzzz")), 2);
-        assert_eq!((by_bytes.len(), by_bytes.bytes), (1, 5));
+        let by_bytes = bounded(10, 5);
+        assert_eq!(by_bytes.push(now, vec!["xxx".into(), "y".into(), "zzzzz".into()]), 2);
+        assert_eq!(by_bytes.take(), ["zzzzz"]);
     }
 
     #[test]
-    fn frames_are_cut_by_bytes_and_count_and_keep_order() {
-        let now = Instant::now();
-        let mut outbox = Outbox::new(usize::MAX, usize::MAX);
-        let big = Bytes::from(vec![1; FRAME_BYTES + 1]);
-        for message in [Bytes::from_static(b"1"), big.clone(), Bytes::from_static(b"2")] {
-            outbox.push(now, message);
-        }
-        let counts: Vec<u64> = std::iter::from_fn(|| outbox.frame(now, LONG).0.map(|frame| frame.count)).collect();
-        assert_eq!(counts, [1, 1, 1]);
-        for _ in 0..=MESSAGES_MAX {
-            outbox.push(now, Bytes::new());
-        }
-        assert_eq!(outbox.frame(now, LONG).0.unwrap().count, 4_096);
-        assert_eq!(outbox.frame(now, LONG).0.unwrap().count, 1);
-        assert!(outbox.frame(now, LONG).0.is_none());
+    fn small_messages_share_a_write_and_a_large_one_goes_alone() {
+        let outbox = bounded(10, usize::MAX);
+        let large = Bytes::from(vec![1; WRITE_BYTES_MAX + 1]);
+        outbox.push(Instant::now(), vec!["1".into(), "2".into(), large, "3".into()]);
+        assert_eq!([(); 4].map(|()| outbox.take().len()), [2, 1, 1, 0]);
     }
 
     #[test]
     fn what_waited_too_long_is_not_sent() {
-        let start = Instant::now();
-        let mut outbox = Outbox::new(10, 100);
-        outbox.push(start, Bytes::from_static(b"old"));
-        outbox.push(start + LONG, Bytes::from_static(b"new"));
-        let (frame, stale) = outbox.frame(start + LONG + Duration::from_secs(1), LONG);
-        assert_eq!((frame.unwrap().count, stale), (1, 1));
+        let (start, second) = (Instant::now(), Duration::from_secs(1));
+        let outbox = bounded(10, 100);
+        outbox.push(start, vec!["old".into()]);
+        outbox.push(start + second, vec!["new".into()]);
+        assert_eq!(outbox.expire(start + second * 2, second), 1);
+        assert_eq!(outbox.take(), ["new"]);
+    }
+
+    #[test]
+    fn only_the_newest_stream_writes_and_clears() {
+        let outbox = bounded(10, 100);
+        let cx = Context::from_waker(Waker::noop());
+        let [oldest, older, newest] = [1, 2, 3].map(|id| outbox.writer(ConnectionId::new_unchecked(id)));
+        outbox.push(Instant::now(), vec!["a".into()]);
+        assert!(older.poll_ready(&cx).is_pending() && newest.poll_ready(&cx).is_ready());
+        assert_eq!(oldest.clear(), 0);
+        drop(newest);
+        assert!(older.poll_ready(&cx).is_ready());
+        assert_eq!((older.clear(), outbox.len()), (1, 0));
     }
 }

@@ -53,7 +53,6 @@ pub(super) fn config(seed: u8, topics: &[&str]) -> SwarmConfig {
     // Tests that expect no loss must also pass on a slow machine.
     config.limits.message_age_max = NEVER;
     config.limits.backlog_age_max = NEVER;
-    config.limits.frame_age_max = NEVER;
     config
 }
 
@@ -161,7 +160,7 @@ async fn ten_thousand_messages_arrive_once_and_in_order() {
         let (from, body) = b.message().await;
         assert_eq!((from, &body[..]), (a.id(), &n.to_le_bytes()[..]));
     }
-    until("acknowledged", || a.handle.stats().messages_sent == 10_000).await;
+    until("counted", || a.handle.stats().messages_sent == 10_000).await;
     assert_eq!(a.handle.stats().messages_overflowed, 0);
     assert_eq!(b.handle.stats().messages_received, 10_000);
 }
@@ -184,10 +183,10 @@ async fn reader_that_stands_still_costs_bounded_memory_and_the_oldest_messages()
         }
         assert!(a.handle.peers()[0].waiting <= 1 << 10);
     }
-    until("a frame arrived", || b.handle.stats().messages_received > 0).await;
+    until("the inbox is full", || b.handle.stats().messages_received >= 15).await;
     assert!(a.handle.stats().messages_overflowed > 40_000);
-    // A question finds no room either, and the asker is told at once.
-    let asked = a.handle.request(b.id(), Bytes::new(), LIMIT).await;
+    // A large question finds no room either, and the asker is told at once.
+    let asked = a.handle.request(b.id(), Bytes::from(vec![0; 64 << 10]), LIMIT).await;
     assert_eq!(asked, Err(RequestError::NoAnswer));
     assert!(b.handle.stats().inbound_refused > 0);
     let mut last = None;

@@ -10,8 +10,6 @@ use std::{
 use futures::{AsyncRead, AsyncWrite};
 use libp2p::PeerId;
 
-use crate::codec::Reading;
-use crate::frames::wire::{Acknowledgements, Reader};
 use crate::{Admission, NetworkTag, PeerRole, handshake};
 
 /// Protocol name of the hello.
@@ -42,41 +40,6 @@ impl AsyncWrite for Said<'_> {
 
 fn never() -> io::Error {
     io::Error::other("a stream in memory never waits")
-}
-
-/// Polls a reader to the end of a stream; returns the sum of its results.
-fn sum(
-    stream: &[u8],
-    mut poll: impl FnMut(&mut Context<'_>, &mut Said<'_>) -> Poll<io::Result<Option<usize>>>,
-) -> io::Result<usize> {
-    let (mut io, mut sum) = (Said(Cursor::new(stream)), 0usize);
-    let cx = &mut Context::from_waker(Waker::noop());
-    loop {
-        match poll(cx, &mut io) {
-            Poll::Ready(Ok(Some(count))) => sum = sum.saturating_add(count),
-            Poll::Ready(Ok(None)) => return Ok(sum),
-            Poll::Ready(Err(error)) => return Err(error),
-            Poll::Pending => return Err(never()),
-        }
-    }
-}
-
-/// Reads a stream of frames to its end; returns the number of messages.
-///
-/// # Errors
-/// What ends a connection.
-pub fn frames(stream: &[u8]) -> io::Result<usize> {
-    let mut reader = Reader::new(Reading::new(1 << 20));
-    sum(stream, |cx, io| reader.poll_frame(cx, io).map_ok(|frame| frame.map(|frame| frame.messages.len())))
-}
-
-/// Reads a stream of acknowledgements to its end; returns the number of frames acknowledged.
-///
-/// # Errors
-/// What ends a connection.
-pub fn acknowledgements(stream: &[u8]) -> io::Result<usize> {
-    let mut reader = Acknowledgements::default();
-    sum(stream, |cx, io| reader.poll_next(cx, io))
 }
 
 /// Kind, flags and length of each Yamux frame in bytes that arrive `size` at a time.

@@ -11,8 +11,8 @@ pub enum Ground {
     Yamux,
     /// A stream of gossip: members.
     Gossip,
-    /// A stream of frames, our own protocol for messages: members.
-    Frames,
+    /// A stream of our own one-way messages: members.
+    Messages,
 }
 
 /// Data for the attacks.
@@ -118,9 +118,9 @@ pub const ATTACKS: &[Attack] = &[
             field(2, &[field(2, &[0; 100 << 10]), field(4, material.topic.as_bytes())].concat())
         })
     },
-    attack("frames of noise", "", Ground::Frames, |_, n| message(&n.to_le_bytes().repeat(50))),
-    attack("frames over 4 MiB", "", Ground::Frames, |_, _| vec![1, 0, 64, 0, 0]),
-    attack("false headers and old epochs", "", Ground::Frames, |material, n| {
+    attack("messages of noise", "", Ground::Messages, |_, n| message(&n.to_le_bytes().repeat(50))),
+    attack("messages over 4 MiB", "", Ground::Messages, |_, _| vec![1, 0, 64, 0, 0, 0, 0, 0, 0]),
+    attack("false headers and old epochs", "", Ground::Messages, |material, n| {
         let index = usize::try_from(n).unwrap_or_default().checked_rem(material.messages.len()).unwrap_or_default();
         message(material.messages.get(index).map_or(&[], Vec::as_slice))
     }),
@@ -141,10 +141,10 @@ fn ids(number: u64, n: u32) -> Vec<u8> {
     (0..IDS).flat_map(|i| field(number, &id(i))).collect()
 }
 
-/// A frame with one message.
+/// A message with its header. Its time of writing is always 0.
 fn message(body: &[u8]) -> Vec<u8> {
-    let length = |bytes: usize| u32::try_from(bytes).unwrap_or(u32::MAX).to_le_bytes().to_vec();
-    [length(body.len().saturating_add(4)), length(body.len()), body.to_vec()].concat()
+    let length = u32::try_from(body.len()).unwrap_or(u32::MAX);
+    [&length.to_le_bytes(), &[0; 4], body].concat()
 }
 
 impl Attack {

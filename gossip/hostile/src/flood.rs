@@ -212,7 +212,7 @@ impl Hostile {
     ) -> io::Result<()> {
         let protocol = match attack.ground {
             Ground::Gossip => Some("gossip/1.1.0"),
-            Ground::Frames => Some("frames"),
+            Ground::Messages => Some("messages"),
             Ground::Socket | Ground::Yamux => None,
         };
         if let Some(protocol) = protocol.filter(|_| !line.has_stream()) {

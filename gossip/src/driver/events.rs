@@ -39,7 +39,7 @@ impl Driver {
             Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Exchange(event))) => self.on_exchange(event, false),
             Happened::Behaviour(BehaviourEvent::OtherExchange(event)) => self.on_exchange(event, true),
             Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Gossip(event))) => self.on_gossip(swarm, event),
-            Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Frames(event))) => match event {},
+            Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Messages(event))) => match event {},
             Happened::Behaviour(BehaviourEvent::Ping(event)) => self.on_ping(swarm, event),
             // Connections of other peers do not count, and the application does not hear of them: there may be thousands, and one may use a
             // copy of a member's identity.
@@ -93,17 +93,11 @@ impl Driver {
 
     /// The last connection is gone: tells the application and clears what was true of the connection.
     pub(super) fn on_disconnected(&mut self, peer: PeerId) {
-        let mut carried = false;
         self.with_peer(peer, |entry| {
             entry.version = None;
             entry.round_trip = None;
             entry.topics.clear();
-            carried = entry.queue.has_carried();
         });
-        // Only a connection on which a frame was acknowledged ends a row of failures.
-        if carried && let Some(link) = self.links.get_mut(&peer) {
-            link.failures = 0;
-        }
         self.notify(SwarmEvent::Disconnected(peer));
     }
 
@@ -275,16 +269,11 @@ impl Driver {
                 if let Some(link) = self.links.get_mut(&event.peer) {
                     link.failures = 0;
                 }
-                self.with_peer(event.peer, |entry| {
-                    // The shorter of two: a busy peer is no distant one.
-                    let before = entry.round_trip.replace(round_trip).unwrap_or(round_trip);
-                    entry.queue.set_round_trip(before.min(round_trip));
-                });
+                self.with_peer(event.peer, |entry| entry.round_trip = Some(round_trip));
             }
             Err(ping::Failure::Unsupported) => {}
             Err(error) => {
-                // libp2p only reports it. A dead connection would keep frames until their stream times out, again and again. So it is closed
-                // and the peer dialled again.
+                // libp2p only reports it. A dead connection would swallow messages, so it is closed and the peer is dialled again.
                 tracing::debug!(peer = %event.peer, %error, "ping failed");
                 swarm.close_connection(event.connection);
             }

@@ -15,9 +15,9 @@ use libp2p::{
 
 use super::{super::tests::*, hello::HelloError, *};
 use crate::behaviour::transport;
-use crate::frames::tests::raw::Raw;
-use crate::frames::tests::{connections, frame};
 use crate::handle::Shared;
+use crate::messages::tests::raw::Raw;
+use crate::messages::tests::{connections, encoded};
 use crate::{PeerAddr, SwarmConfig, SwarmEvent};
 
 mod members;
@@ -163,10 +163,10 @@ async fn nothing_that_other_peers_send_reaches_the_application() {
     a.handle.add_peer(b.entry());
     until("gossip", || a.handle.subscribers("t") == 1 && b.handle.subscribers("t") == 1).await;
     while b.events.try_recv().is_some() {}
-    let whole = frame(&[b"one", b"two"]);
+    let whole = encoded(0, b"one");
     for seed in 10..20 {
         let raw = Raw::other_peer(seed, &b.entry()).await;
-        assert_eq!(raw.write(&whole).await, None, "there is no such protocol for other peers");
+        raw.write(&whole).await;
         for _ in 0..20 {
             raw.leave(&whole);
         }

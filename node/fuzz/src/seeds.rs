@@ -157,7 +157,6 @@ fn paths(lab: &Lab, paid: &SignedPayment) -> Vec<Vec<u8>> {
 pub fn of(target: &str) -> Vec<Vec<u8>> {
     let state = state();
     match target {
-        "frames" => vec![frame(&[b"one"]), [frame(&[b"", b"two"]), frame(&[&[7; 300]])].concat()],
         // Opens a stream with a body, gives room, pings, ends a stream, goes away.
         "multiplexer" => vec![
             [&[0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 6][..], b"a body", &[0, 1, 0, 0, 0, 0, 0, 1, 0, 0, 1, 0]].concat(),
@@ -217,12 +216,6 @@ fn written(name: &str, write: impl FnOnce(&Path)) -> Vec<u8> {
         write(file);
         std::fs::read(file).unwrap()
     })
-}
-
-fn frame(messages: &[&[u8]]) -> Vec<u8> {
-    let length = |bytes: &[u8]| (bytes.len() as u32).to_le_bytes();
-    let body: Vec<u8> = messages.iter().flat_map(|message| [&length(message)[..], message].concat()).collect();
-    [&length(&body)[..], &body].concat()
 }
 
 fn hello(proof: &[u8]) -> Vec<u8> {

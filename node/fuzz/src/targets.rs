@@ -55,7 +55,6 @@ macro_rules! silent {
 
 targets! {
     // From peers.
-    "frames" wire::frames, 16 * KIB, MIB, 200_000: "messages of a connection's stream, and acknowledgements";
     "multiplexer" wire::multiplexer, 4 * KIB, MIB, 100_000: "the multiplexer's frames, as the guard counts them";
     "hello" wire::hello, 2 * KIB, MIB, 3_000: "the handshake of a connection, with the proof of membership";
     "message" wire::message, 64 * KIB, MIB, 60_000: "a message between replicas, through the gate that checks signatures";

@@ -298,13 +298,12 @@ metrics! {
     Gauge "smt_peer_waiting_messages" by "replica": "Messages waiting to be sent", |s| peers(s, |peer| Some(float(peer.waiting)));
     Counter "smt_peer_faults_total" by "replica": "Invalid messages: malformed, of another network, or with invalid signatures. After 64 the replica is refused for a minute",
         |s| peers(s, |peer| Some(float(peer.faults)));
-    Counter "smt_messages_total" by "direction": "Messages between replicas, `sent` (acknowledged) and `received`",
+    Counter "smt_messages_total" by "direction": "Messages between replicas, `sent` and `received`",
         |s| by([("sent", float(s.swarm.messages_sent)), ("received", float(s.swarm.messages_received))]);
     Counter "smt_network_bytes_total" by "direction": "Bytes of all connections with other nodes, `sent` and `received`",
         |s| by([("sent", float(s.swarm.bytes_sent)), ("received", float(s.swarm.bytes_received))]);
-    Counter "smt_messages_dropped_total" by "reason": "Messages not sent, because the queue for the peer was full (`overflowed`) or they waited too long (`expired`)",
+    Counter "smt_messages_dropped_total" by "reason": "Messages not sent, because the queue for the peer was full (`overflowed`) or they became stale (`expired`)",
         |s| by([("overflowed", float(s.swarm.messages_overflowed)), ("expired", float(s.swarm.messages_expired))]);
-    Counter "smt_frames_retried_total": "Frames of messages that were sent again", |s| count(s.swarm.frames_retried);
     Counter "smt_snapshots_total" by "level": "New snapshots that arrived by gossip, by the level of their triangle; that of single shards is the highest",
         |s| by(s.snapshots.iter().map(|(level, count)| (level.as_str(), float(*count))));
     Counter "smt_gossip_dropped_total" by "reason": "Headers ignored because this node was overloaded (`ignored`), and own ones that no peer accepted (`unsent`)",

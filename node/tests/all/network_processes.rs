@@ -6,7 +6,7 @@ use crate::support::net::{LONG, Net, Person, Process, node, smt, turn};
 use crate::support::times::Times;
 use smt_api::schema::WaitFor;
 use smt_genesis::{AddressBook, load_account};
-use smt_harness::{Signal, output};
+use smt_harness::{Signal, output, probe};
 use smt_types::ShardAddress;
 use smt_types::address::Hrp;
 use std::fs;
@@ -97,6 +97,70 @@ fn kill_restart_and_stop(times: Times) {
     let reached = net.at(second).info().unwrap().epoch.0 + 4;
     net.at(second).wait_epoch(reached);
     net.check_same_history(2);
+}
+
+/// Fetched answers are ordinary messages, so no counter sets them apart. The test deducts the answers that catching up causes once:
+///
+/// - for each missed batch, the batch and its certificate (`Ask::Batch`);
+/// - for each missed epoch, a decision and two headers (`Ask::Cut`), and a header from each of the two peers in reply to the replica's late
+///   signature. A few of these replies do not come, so the deduction is about a dozen messages too generous.
+///
+/// The test runs alone, because a replica that is short of processor time draws further headers from its peers while it catches up.
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn a_stall_of_thirty_seconds_ends_without_a_flood_of_stale_messages() {
+    const WINDOW: Duration = Duration::from_secs(10);
+    const STALL: Duration = Duration::from_secs(30);
+    const PAYMENTS_APART: Duration = Duration::from_millis(500);
+    let _turn = turn();
+    let home = Home::paced("1", SEED, 1_000);
+    let [gateway, stalled] = [0, 1].map(|replica| node(ShardAddress::ROOT, replica));
+    let mut network = Network::of(&home, |node| home.listed(node));
+    network.wait_meshed();
+    let net = network.net();
+    let [alice, bob] = net.pair(ShardAddress::ROOT);
+    let received = || {
+        let metric = r#"smt_messages_total{direction="received"}"#;
+        probe::metrics(net.at(stalled).client.url(), metric).unwrap()[0].1
+    };
+    let epoch = |node| net.at(node).info().unwrap().epoch.0;
+    // Each payment is certified before the next one is sent, so each has a batch of its own.
+    let mut seq = 0;
+    let mut pay_for = |time: Duration| {
+        let begin = Instant::now();
+        let mut payments = 0;
+        while begin.elapsed() < time {
+            let signed = net.sign(&alice, seq, &bob, 1);
+            net.at(gateway).pay(&signed, WaitFor::Certified);
+            (seq, payments) = (seq + 1, payments + 1);
+            std::thread::sleep((PAYMENTS_APART * payments).saturating_sub(begin.elapsed()));
+        }
+        (f64::from(payments), begin.elapsed().as_secs_f64())
+    };
+    pay_for(Duration::from_secs(2));
+    let at_start = received();
+    let (_, seconds) = pay_for(WINDOW);
+    let (at_stall, epoch_at_stall) = (received(), epoch(gateway));
+    let usual = (at_stall - at_start) / seconds;
+
+    let process = &mut network.running.get_mut(&stalled).unwrap().process;
+    process.signal(Signal::STOP);
+    let (missed_batches, _) = pay_for(STALL);
+    let epoch_at_end = epoch(gateway);
+    process.signal(Signal::CONT);
+    let (_, seconds) = pay_for(WINDOW);
+    let all = received() - at_stall;
+
+    let fetched = 5.0 * (epoch_at_end - epoch_at_stall) as f64 + 2.0 * missed_batches;
+    let ratio = (all - fetched) / seconds / usual;
+    println!(
+        "usually {usual:.1} messages a second; {all} in {seconds:.1} s after the stall, {fetched} fetched: {ratio:.2} times"
+    );
+    assert!(
+        epoch(stalled) >= epoch_at_end,
+        "the replica has not caught up, so it has not fetched all that was deducted"
+    );
+    assert!(ratio <= 1.2, "{ratio:.2} times the usual number of messages");
 }
 
 #[test]

@@ -28,12 +28,6 @@ pub(crate) fn exact<T: Canonical>(bytes: &[u8], max: usize) -> Result<T, String>
     Ok(value)
 }
 
-pub(crate) fn frames(bytes: &[u8]) -> Answer {
-    // Its second use of the same bytes costs nothing and says nothing.
-    drop(smt_gossip::untrusted::acknowledgements(bytes));
-    smt_gossip::untrusted::frames(bytes).map(|messages| format!("{messages} messages")).map_err(text)
-}
-
 /// However the bytes are cut, they have the same frames.
 pub(crate) fn multiplexer(bytes: &[u8]) -> Answer {
     let frames = smt_gossip::untrusted::multiplexed(bytes, bytes.len());

@@ -1,7 +1,12 @@
-//! One-way messages in frames, on one stream per connection and direction that stays open.
+//! One-way messages, on one stream per connection and direction that stays open.
 //!
-//! The connection's own task (a libp2p `ConnectionHandler`) takes frames from the peer's [`queue::SendQueue`], writes them, and hands what it
-//! reads to the application. So a message costs one wake-up and one packet. A stream for each frame would cost a dozen of both.
+//! The connection's own task (a libp2p `ConnectionHandler`) writes what waits in the peer's [`crate::outbox::Outbox`], and hands what it reads
+//! to the application. So a message costs one wake-up and at most one packet. A stream for each message would cost a dozen of both.
+//!
+//! Nothing is acknowledged or sent twice, because the application retransmits what it still needs. TCP and Yamux provide order and flow
+//! control, but their buffers keep old messages while a receiver or a link stalls. So each message carries the time at which it was written.
+//! A receiver that finds a message delayed by seconds drops the stream with all that is buffered. The sender then clears its outbox and
+//! opens a new stream.
 
 use std::{
     convert::Infallible,
@@ -19,12 +24,10 @@ use libp2p::{
 };
 
 mod handler;
+mod header;
 mod inbound;
 mod outbound;
 mod parts;
-pub(crate) mod queue;
-mod timer;
-pub(crate) mod wire;
 
 #[cfg(test)]
 pub(super) mod tests;
@@ -45,7 +48,7 @@ impl Behaviour {
     }
 
     fn handler(&self, connection: ConnectionId, peer: PeerId) -> Handler {
-        Handler::new(Arc::clone(&self.parts), connection, peer, self.parts.shared.queue(peer))
+        Handler::new(Arc::clone(&self.parts), connection, peer, self.parts.shared.outbox(peer))
     }
 }
 

@@ -1,0 +1,41 @@
+//! The bytes on a stream of messages. The receiver writes nothing back.
+//!
+//! ```text
+//! stream = (length: u32 LE · written_ms: u32 LE · body)*
+//! ```
+
+use std::{io, time::Duration};
+
+use crate::codec::checked_length;
+use crate::config::MESSAGE_BYTES_MAX;
+
+/// What precedes each message.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Header {
+    /// The number of bytes in the body.
+    pub(super) length: usize,
+    /// The sender's time since it opened the stream. It wraps around after 49 days.
+    pub(super) written_ms: u32,
+}
+
+impl Header {
+    pub(super) const BYTES: usize = 8;
+
+    pub(super) fn new(length: usize, stream_age: Duration) -> Self {
+        let written_ms = u32::try_from(stream_age.as_millis() & u128::from(u32::MAX)).unwrap_or_default();
+        Self { length, written_ms }
+    }
+
+    pub(super) fn encode(self, out: &mut Vec<u8>) {
+        out.extend_from_slice(&u32::try_from(self.length).unwrap_or(u32::MAX).to_le_bytes());
+        out.extend_from_slice(&self.written_ms.to_le_bytes());
+    }
+
+    /// # Errors
+    /// `InvalidData` if the length exceeds [`MESSAGE_BYTES_MAX`].
+    pub(super) fn decode(bytes: [u8; Self::BYTES]) -> io::Result<Self> {
+        let [a, b, c, d, written_ms @ ..] = bytes;
+        let length = checked_length([a, b, c, d], MESSAGE_BYTES_MAX)?;
+        Ok(Self { length, written_ms: u32::from_le_bytes(written_ms) })
+    }
+}

@@ -1,0 +1,93 @@
+//! Reads the peer's stream and hands its messages to the application.
+
+use std::{convert::Infallible, io, time::Duration};
+
+use bytes::Bytes;
+use futures::{AsyncRead, AsyncReadExt, io::BufReader};
+use libp2p::PeerId;
+use tokio::time::{Instant, timeout};
+
+use super::{Parts, header::Header};
+use crate::codec::CHUNK_BYTES;
+use crate::event::SwarmEvent;
+use crate::handle::count;
+
+/// The connection's other protocols get a turn after this many messages, even if all of them are empty.
+const MESSAGES_PER_TURN: usize = 256;
+
+/// Receives until the stream fails or turns out to be stale. It holds one message at a time, so a slow application stops the sender.
+pub(super) async fn receive(stream: impl AsyncRead + Unpin, from: PeerId, parts: &Parts) -> io::Result<Infallible> {
+    let mut stream = BufReader::new(stream);
+    let mut previous = Arrival { written_ms: 0, at: Instant::now() };
+    loop {
+        for _ in 0..MESSAGES_PER_TURN {
+            previous = receive_one(&mut stream, previous, from, parts).await?;
+        }
+        tokio::task::yield_now().await;
+    }
+}
+
+/// When a message was written by the sender's clock, and when its last byte was read by ours.
+#[derive(Clone, Copy)]
+struct Arrival {
+    written_ms: u32,
+    at: Instant,
+}
+
+impl Arrival {
+    /// How much longer we have waited for the next header than the sender took to write it.
+    ///
+    /// Only neighbouring messages are compared, so clock drift does not add up. A slow link causes no delay in this sense, because each
+    /// header closely follows the last byte of the previous message.
+    fn delay_of(self, next: Header) -> Duration {
+        let senders_pause = Duration::from_millis(next.written_ms.wrapping_sub(self.written_ms).into());
+        self.at.elapsed().saturating_sub(senders_pause)
+    }
+}
+
+async fn receive_one(
+    stream: &mut (impl AsyncRead + Unpin),
+    previous: Arrival,
+    from: PeerId,
+    parts: &Parts,
+) -> io::Result<Arrival> {
+    let (limits, counters) = (&parts.shared.limits, &parts.shared.counters);
+    let mut header = [0; Header::BYTES];
+    stream.read_exact(&mut header).await?;
+    let header = Header::decode(header)?;
+    if previous.delay_of(header) > limits.backlog_age_max {
+        return Err(io::Error::new(io::ErrorKind::TimedOut, "the messages are stale after a stall"));
+    }
+    // If other peers use up the budget, only this message is lost, and not those behind it.
+    let budget = parts.reading.budget(header.length);
+    let body = read_body(stream, header.length, budget.is_ok(), limits.stream_timeout).await?;
+    let arrival = Arrival { written_ms: header.written_ms, at: Instant::now() };
+    if budget.is_err() {
+        count(&counters.inbound_refused, 1);
+        return Ok(arrival);
+    }
+    count(&counters.messages_received, 1);
+    if let Some(event) = parts.delivery.offer(SwarmEvent::Message { from, body }) {
+        let _holding = parts.delivery.hold(1, header.length);
+        parts.delivery.reserve(&event).await.fill(event);
+    }
+    Ok(arrival)
+}
+
+/// Reads a body, and discards it unless it `is_kept`. The buffer grows only as bytes arrive. The time limit applies to each chunk, so that
+/// a large message can cross a slow link.
+async fn read_body(
+    stream: &mut (impl AsyncRead + Unpin),
+    length: usize,
+    is_kept: bool,
+    chunk_timeout: Duration,
+) -> io::Result<Bytes> {
+    let mut body = Vec::new();
+    for offset in (0..length).step_by(CHUNK_BYTES) {
+        let start = if is_kept { offset } else { 0 };
+        let size = length.saturating_sub(offset).min(CHUNK_BYTES);
+        body.resize(start.saturating_add(size), 0);
+        timeout(chunk_timeout, stream.read_exact(body.get_mut(start..).unwrap_or_default())).await??;
+    }
+    Ok(Bytes::from(body))
+}
