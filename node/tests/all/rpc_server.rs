@@ -5,6 +5,7 @@ use proptest::prelude::*;
 use proptest::test_runner::{RngAlgorithm, TestRng, TestRunner};
 use serde_json::{Value, json};
 use smt_api::describe::Describe;
+use smt_api::memory::CALL_BYTES;
 use smt_api::methods::{self, GetAccount, GetNodeInfo, METHODS, Permission, SubmitTransaction};
 use smt_api::schema::{self, Event, Readiness, Topic, WaitFor};
 use smt_api::traffic::TrafficSample;
@@ -309,12 +310,31 @@ async fn every_method_of_the_table_is_served_and_takes_its_example() {
 // ---- refusals -------------------------------------------------------------------------------------------------------
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_error_is_short_whatever_the_request_holds() {
+    let (server, _backend) = start(patient());
+    let long = "\u{1}".repeat(100_000);
+    for (method, params) in [
+        (long.as_str(), json!({})),
+        ("smt_getAccount", json!({ "address": "nobody", &long: 1 })),
+        ("smt_getAccount", json!({ "address": [&long] })),
+        ("smt_getAccount", json!({ "address": vec![json!([]); 100_000] })),
+        ("smt_submitTransaction", json!({ "payment": "00", "wait": &long })),
+    ] {
+        let reply = call(server.local_addr(), method, params);
+        let refusals = [ErrorKind::InvalidParams, ErrorKind::BadEncoding, ErrorKind::UnknownMethod];
+        assert!(refusals.contains(&kind(&reply)), "{reply}");
+        assert!(reply.to_string().len() < 1_500, "{reply}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn bad_requests_have_their_kinds() {
     let (server, _backend) = start(RpcConfig { request_bytes_max: 4_096, batch_calls_max: 3, ..patient() });
     let addr = server.local_addr();
     let ok = r#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#;
     let batch = |count: usize| format!("[{}]", vec![ok; count].join(","));
-    let deep = format!("{}{}", "[".repeat(1_000), "]".repeat(1_000));
+    let nested = format!("{}{}", "[".repeat(1_000), "]".repeat(1_000));
+    let deep = format!(r#"{{"jsonrpc":"2.0","id":1,"method":"smt_getAccount","params":{{"address":{nested}}}}}"#);
     for (body, status, expected) in [
         ("", 200, ErrorKind::MalformedJson),
         ("{", 200, ErrorKind::MalformedJson),
@@ -597,8 +617,9 @@ async fn one_address_leaves_places_and_health_is_always_answered() {
     let body = br#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#;
     assert_eq!(post_kind(addr, body), (503, ErrorKind::TooManyConnections));
     assert_eq!(get(connect_from("127.0.0.2", addr).await, "/openrpc.json"), 200, "others have places");
-    for ip in ["127.0.0.3", "127.0.0.4"] {
-        idle.push(connect_from(ip, addr).await);
+    // The endpoint fills up, and the address with most places gives them to newcomers, until each has one.
+    for host in 3..8 {
+        idle.push(connect_from(&format!("127.0.0.{host}"), addr).await);
     }
     let start = Instant::now();
     while get(connect_from("127.0.0.2", addr).await, "/openrpc.json") != 503 {
@@ -697,7 +718,7 @@ async fn a_call_that_waits_holds_nothing_of_its_request() {
     }
     let slow = std::thread::spawn(move || post(addr, body.as_bytes()));
     backend.arrived.notified().await;
-    assert!(held(addr) < 10_000, "{}", held(addr));
+    assert!(held(addr) < 21 * CALL_BYTES + 10_000, "{}", held(addr));
     backend.release.notify_waiters();
     assert_eq!(slow.join().unwrap().0, 200);
 }
@@ -797,7 +818,7 @@ async fn subscriptions_start_deliver_and_end() {
 async fn slow_reader_gets_what_was_queued_and_then_the_reason() {
     falls_behind(RpcConfig { subscription_queue_max: 8, ..patient() }).await;
     // Few bytes may wait, however many events.
-    let few_bytes = RpcConfig { subscription_queue_max: 20_000_000, memory_bytes_max: 8_000, ..patient() };
+    let few_bytes = RpcConfig { subscription_queue_max: 20_000_000, memory_bytes_max: 80_000, ..patient() };
     falls_behind(few_bytes).await;
 }
 

@@ -1,7 +1,7 @@
 //! Peers that are no members may send requests, few at a time, and receive nothing else.
 
 use super::*;
-use crate::{OTHER_REQUEST_BYTES_MAX, ReplySlot, RequestError};
+use crate::{OTHER_PEER_REQUESTS_MAX, OTHER_REQUEST_BYTES_MAX, ReplySlot, RequestError};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 fn ask_only(seed: u8) -> SwarmConfig {
@@ -84,14 +84,14 @@ async fn requests_that_wait_keep_no_other_peer_out() {
         other.connect(&b).await;
         others.push(other);
     }
-    // Each has two questions at a time, whatever others ask, and no third.
+    // Each may have so many requests under way, whatever others ask, and no more.
     let first = ask(&others[0], b.id(), b"first");
     let (from, body, reply) = next_request(&mut b).await;
     assert_eq!((from, &body[..]), (others[0].id(), &b"first"[..]));
     let mut waiting = Vec::new();
     let mut dropped = Vec::new();
-    for (index, body) in [(0, &b"second"[..]), (1, b"third"), (1, b"fourth")] {
-        waiting.push(ask(&others[index], b.id(), body));
+    for index in [vec![0; OTHER_PEER_REQUESTS_MAX - 1], vec![1; OTHER_PEER_REQUESTS_MAX]].concat() {
+        waiting.push(ask(&others[index], b.id(), b"waits"));
         dropped.push(next_request(&mut b).await.2);
     }
     assert!(ask(&others[0], b.id(), b"one too many").await.unwrap().is_err());

@@ -137,8 +137,7 @@ impl Stage {
     }
 
     fn answer(&self, pages: &[Vec<String>]) {
-        let page =
-            |page: &Vec<String>| Bytes::from(serde_json::to_vec(&serde_json::json!({ "result": page })).unwrap());
+        let page = |page: &Vec<String>| Bytes::from(serde_json::to_vec(page).unwrap());
         *self.script.lock().unwrap() = pages.iter().map(page).collect();
     }
 
@@ -196,7 +195,7 @@ async fn one_that_comes_again_and_again_and_never_answers_holds_up_nobody() {
     let before = *stage.asked.lock().unwrap();
     let (honest, mut events) = swarm(2, &view()).await;
     let page = vec![record(stage.view.genesis_hash, 2, honest.local_peer(), 1, address(&honest))];
-    let answer = Bytes::from(serde_json::to_vec(&serde_json::json!({ "result": page })).unwrap());
+    let answer = Bytes::from(serde_json::to_vec(&page).unwrap());
     tokio::spawn(async move {
         while let Some(event) = events.recv().await {
             if let SwarmEvent::Request { reply, .. } = event {
