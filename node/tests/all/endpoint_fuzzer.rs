@@ -246,6 +246,12 @@ fn fuzz(test: &str, is_follower: bool) {
         Usage::until(endpoint, pid, end)
     });
 
+    // The metrics are read like any other page, so a gap between two samples means that the endpoint was blocked.
+    let longest_gap =
+        busy.iter().map(|usage| usage.at).chain([end]).collect::<Vec<_>>().windows(2).map(|at| at[1] - at[0]).max();
+    println!("{} samples, at most {longest_gap:?} apart", busy.len());
+    assert!(longest_gap.is_some_and(|gap| gap < Duration::from_secs(5)));
+
     let counts = probe::metrics(endpoint.client.url(), "smt_rpc_").unwrap();
     let kinds = |name| counts.iter().filter(|(metric, _)| metric.starts_with(name)).count();
     assert!(kinds("smt_rpc_calls_total") == methods.len() && kinds("smt_rpc_errors_total") >= 10, "{counts:?}");
