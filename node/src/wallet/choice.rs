@@ -47,6 +47,11 @@ impl Choice {
 
     /// The endpoints to call. Nothing is sent yet.
     pub(crate) fn remote(&self, rpc: Option<String>) -> Result<Remote, Failure> {
+        if let Some(Err(error)) =
+            rpc.as_ref().filter(|url| !url.is_empty()).map(|url| smt_client::Connection::new([url]))
+        {
+            return Err(Failure::text(Exit::Usage, "bad_url", format!("--rpc: {}", error.message)));
+        }
         let named = if rpc.is_some() && self.network.is_none() { None } else { self.named()? };
         Ok(match named {
             None => Remote::new(rpc),

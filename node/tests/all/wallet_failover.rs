@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use smt_api::{ErrorKind, RpcError};
 use smt_types::ShardAddress;
 use std::io::{Read as _, Write as _};
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -153,4 +153,40 @@ fn a_single_endpoint_that_is_down_or_no_node_fails_at_once() {
             assert!(started.elapsed() < Duration::from_secs(20), "it must not retry until the library's timeout");
         }
     }
+}
+
+#[test]
+fn a_command_says_why_a_node_refuses_it_or_a_url_is_wrong() {
+    let (local, user) = (Local::start(1, 3, 200), User(tempfile::tempdir().unwrap()));
+    let url = local.net.endpoints[0].client.url();
+    let _idle: Vec<_> = (0..64).map(|_| TcpStream::connect(url.trim_start_matches("http://")).unwrap()).collect();
+    for (url, code, reason) in
+        [(url, 3, "too_many_connections"), ("127.0.0.1:9401", 2, "no URL"), ("http://127.0.0.1:99999", 2, "no URL")]
+    {
+        let (found, answer) = user.run(&format!("object show table --rpc {url}"));
+        assert!(found == Some(code) && answer["message"].as_str().unwrap().contains(reason), "{found:?}: {answer}");
+    }
+}
+
+#[test]
+fn a_command_waits_for_the_rate_limit() {
+    let local = Local::start(1, 3, 200);
+    let (node_url, refuses) = (local.net.endpoints[0].client.url().to_owned(), AtomicBool::new(false));
+    let refusal = json!({ "error": RpcError::new(ErrorKind::RateLimited, "too many calls").with("retry_after_ms", 1) });
+    // It refuses every other call.
+    let url = serve_with(move |request| match refuses.fetch_not(Ordering::Relaxed) {
+        false => Some(refusal.clone()),
+        true => serde_json::from_str(&post(&node_url, "", request.to_string().as_bytes()).1).ok(),
+    });
+    User::with_endpoints(&local, &[&url]).done("object call table put colour red");
+}
+
+#[test]
+fn a_faucet_that_dies_is_asked_only_once_and_its_money_is_reported() {
+    let local = Local::start(1, 3, 200);
+    let [_, bob] = local.net.pair(ShardAddress::ROOT);
+    let urls = [0, 1].map(|at: usize| local.net.endpoints[at].client.url());
+    let fronts = [Front::before(urls[0], Some(("smt_faucet", Fault::Dies))), Front::before(urls[1], None)];
+    User::with_endpoints(&local, &[&fronts[0].url, &fronts[1].url]).done(&format!("wallet faucet {}", bob.text()));
+    assert_eq!(fronts.map(|front| front.calls("smt_faucet").len()), [1, 0]);
 }

@@ -93,7 +93,7 @@ impl IntoFailure for Error {
 pub(crate) fn printable(error: Error) -> Error {
     let cause = error.details.get("cause").filter(|_| error.is(&["unreachable", "wrong_network"]));
     let (kind, retryable, advice) = match cause.unwrap_or(&error.kind).as_str() {
-        "wrong_network" if cause.is_some() => ("other_genesis", false, "no endpoint serves this network: "),
+        "wrong_network" if cause.is_some() => ("other_genesis", false, ""),
         "bad_reply" => ("not_a_node", false, ""),
         kind if cause.is_some() || ["disconnected", "no_answer"].contains(&kind) => {
             ("unreachable", true, "no endpoint answers: ")

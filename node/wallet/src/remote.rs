@@ -6,7 +6,7 @@
 use crate::IntoFailure as _;
 use crate::names::{Named, NetworkName};
 use crate::network::{Network, NetworkError};
-use serde_json::json;
+use serde_json::{Value, json};
 use smt_api::client::DEFAULTS;
 use smt_api::methods::{self, MethodDef};
 use smt_api::schema::{
@@ -63,13 +63,14 @@ impl Remote {
         self.endpoints.get().is_none()
     }
 
-    /// A second connection, which begins at the first endpoint that is wanted, or else at the first that answers.
+    /// A second connection, which begins at the first endpoint that is wanted, or else at the first that answers. In that
+    /// case, the number says how many have not answered.
     ///
     /// # Errors
     /// No endpoint answers.
-    pub fn preferring(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> Result<Remote, Failure> {
-        let connection = self.connect(is_wanted).map_err(Error::into_failure)?.into();
-        Ok(Remote { connection, ..self.clone() })
+    pub fn preferring(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> Result<(Remote, usize), Failure> {
+        let (connection, silent) = self.connect(is_wanted).map_err(Error::into_failure)?;
+        Ok((Remote { connection: connection.into(), ..self.clone() }, silent))
     }
 
     /// The connection, with the user's login if there is one.
@@ -80,7 +81,7 @@ impl Remote {
         let connection = match self.connection.get() {
             Some(connection) => connection,
             None => {
-                let connection = self.connect(|info| info.readiness == Readiness::Ready)?;
+                let (connection, _) = self.connect(|info| info.readiness == Readiness::Ready)?;
                 self.connection.get_or_init(|| connection)
             }
         };
@@ -150,7 +151,7 @@ impl Remote {
     pub fn call_faucet(&self, request: &Faucet) -> Result<Submitted, Failure> {
         let connection = self.connection().map_err(Error::into_failure)?;
         let reply =
-            block_on(connection.call(methods::CallFaucet::NAME, &json!(request))).map_err(Error::into_failure)?;
+            block_on(connection.call_once(methods::CallFaucet::NAME, &json!(request))).map_err(Error::into_failure)?;
         let malformed = |_| Failure::text(Exit::Failed, "not_a_node", "the faucet's reply is malformed");
         serde_json::from_value(reply).map_err(malformed)
     }
@@ -200,7 +201,7 @@ impl Remote {
         Ok(self.endpoints.get_or_init(|| vec![url.to_owned()]))
     }
 
-    fn connect(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> smt_client::Result<Connection> {
+    fn connect(&self, is_wanted: impl Fn(&NodeInfo) -> bool) -> smt_client::Result<(Connection, usize)> {
         let endpoints = self.endpoints()?;
         if let Some(name) = self.name.as_ref().filter(|_| endpoints.is_empty()) {
             let text = format!("network {name} has no endpoint; name one with --network {name} --rpc URL");
@@ -211,8 +212,8 @@ impl Remote {
             builder = builder.genesis(hash);
         }
         let connection = builder.build()?;
-        block_on(connection.prefer(|info| serde_json::from_value(info.clone()).is_ok_and(|info| is_wanted(&info))))?;
-        Ok(connection)
+        let is_wanted = |info: &Value| serde_json::from_value(info.clone()).is_ok_and(|info| is_wanted(&info));
+        block_on(connection.prefer(is_wanted)).map(|silent| (connection.clone(), silent))
     }
 }
 

@@ -327,7 +327,8 @@ impl Connection {
 
     async fn open(&self, index: usize, url: &Uri) -> Result<Link> {
         let socket = Socket::open(url).await?;
-        let info = socket.call("smt_nodeInfo", &json!({}), None).await?;
+        let no_params = json!({});
+        let info = round::within_rate_limit(|| socket.call("smt_nodeInfo", &no_params, None)).await?;
         let genesis = digest_field(&info, "genesis_hash")?;
         if !self.fits(genesis) {
             return Err(Error::new("wrong_network", format!("it belongs to another network, with genesis {genesis}")));

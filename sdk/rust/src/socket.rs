@@ -332,13 +332,18 @@ fn lost(why: impl std::fmt::Display) -> Error {
     Error::passing("disconnected", format!("the connection has failed: {why}"))
 }
 
-/// A server that answers the handshake with a page is no node, unless its status means that it is busy or that its proxy cannot reach it.
+/// A node that refuses the handshake says why. A server that answers it with any other page is no node, unless its status means that it is
+/// busy or that its proxy cannot reach it.
 fn not_opened(error: Box<dyn std::error::Error + Send + Sync>) -> Error {
-    match error.downcast_ref() {
-        Some(tungstenite::Error::Http(page)) if !page.status().is_server_error() && page.status() != 429 => bad_reply(
-            format!("it answers with status {}, so it is no node, or a proxy blocks WebSockets", page.status()),
-        ),
-        _ => lost(error),
+    let Some(tungstenite::Error::Http(page)) = error.downcast_ref() else { return lost(error) };
+    let reply = serde_json::from_slice(page.body().as_deref().unwrap_or_default()).unwrap_or_default();
+    match check(&reply) {
+        Err(refusal) if !refusal.is(&["bad_reply"]) => lost(refusal),
+        _ if page.status().is_server_error() || page.status() == 429 => lost(error),
+        _ => bad_reply(format!(
+            "it answers with status {}, so it is no node, or a proxy blocks WebSockets",
+            page.status()
+        )),
     }
 }
 

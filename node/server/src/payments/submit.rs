@@ -237,5 +237,5 @@ impl Gateway {
 
 /// The error for a payment that is still on its way at the deadline.
 pub(super) fn too_late() -> RpcError {
-    RpcError::new(ErrorKind::Timeout, "the payment has not reached the wanted stage in time; it continues")
+    RpcError::new(ErrorKind::Timeout, "the time is over, but the payment continues")
 }

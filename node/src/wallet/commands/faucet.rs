@@ -16,6 +16,9 @@ use std::time::{Duration, Instant};
 /// Interval between two looks at the balance.
 const POLL: Duration = Duration::from_millis(200);
 
+/// After these errors the faucet may have paid.
+const MAY_HAVE_PAID: [&str; 2] = [ErrorKind::Timeout.word(), "unreachable"];
+
 pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let address = network.show(&account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?);
@@ -32,8 +35,8 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
     };
     let id = match faucet.call_faucet(&request) {
         Ok(paid) => Some(paid.id),
-        // The payment goes on, and a second call would count against the limit.
-        Err(failure) if failure.kind == ErrorKind::Timeout.word() => None,
+        // The payment may go on, and a second call would count against the limit.
+        Err(failure) if MAY_HAVE_PAID.contains(&failure.kind.as_str()) => None,
         Err(failure) => return Err(failure),
     };
     // Later commands use this node, which may be a little behind the faucet's.
@@ -45,7 +48,7 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
             return Ok(Report::new(format!("received {received}\n{address} has {balance}"), json));
         }
         if started.elapsed() >= patience {
-            let text = "the faucet has taken the request, but the balance has not grown yet. Check it with: smt-node wallet balance";
+            let text = "the faucet may have taken the request, but the balance has not grown yet. Check it with: smt-node wallet balance";
             return Err(Failure::text(Exit::Unfinished, ErrorKind::Timeout.word(), text).with("id", json!(id)));
         }
         std::thread::sleep(POLL);
@@ -58,14 +61,20 @@ fn find(remote: &Remote, network: &Network) -> Result<Remote, Failure> {
     if network.genesis().kind() == NetworkKind::Value {
         return Err(none("this network's money has value, so it has no faucet"));
     }
-    let own = remote.preferring(|info| info.faucet.is_some())?;
+    let (own, _) = remote.preferring(|info| info.faucet.is_some())?;
     if own.node_info()?.faucet.is_some() {
         return Ok(own);
     }
-    let referred = remote.preferring(|info| info.faucet_url.is_some())?.node_info()?.faucet_url;
-    if let Some(url) = referred.and_then(|url| names::endpoint(&url).ok()) {
+    let (referring, silent) = remote.preferring(|info| info.faucet_url.is_some())?;
+    if let Some(url) = referring.node_info()?.faucet_url.and_then(|url| names::endpoint(&url).ok()) {
         let name = remote.name().cloned().unwrap_or_else(NetworkName::local);
         return Ok(Remote::named(name, Named { genesis_hash: network.hash(), endpoints: vec![url] }));
     }
-    Err(none("no endpoint that answers has a faucet. If you know one that has, name it with --rpc URL"))
+    if silent > 0 {
+        let text = format!(
+            "no endpoint that answers has a faucet, and {silent} of this network's cannot be reached. Try again later"
+        );
+        return Err(Failure::text(Exit::Unfinished, "unreachable", text));
+    }
+    Err(none("no endpoint has a faucet. If you know one that has, name it with --rpc URL"))
 }

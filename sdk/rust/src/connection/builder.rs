@@ -82,6 +82,15 @@ impl<C: From<Connection>> Builder<C> {
 /// The error does not repeat the text, which may hold a secret.
 fn endpoint(text: &str, place: usize) -> Result<Uri> {
     let url = text.strip_prefix("http").map_or(text.to_owned(), |rest| format!("ws{rest}")).parse::<Uri>();
-    let bad = || Error::new("invalid_value", format!("endpoint {place} is no URL with ws, wss, http or https"));
-    url.ok().filter(|url| matches!(url.scheme_str(), Some("ws" | "wss"))).ok_or_else(bad)
+    let bad = || {
+        Error::new(
+            "invalid_value",
+            format!("endpoint {place} is no URL like http://host:9401, with http, https, ws or wss"),
+        )
+    };
+    // The parser ignores a port that is out of range.
+    let has_bad_port = |url: &Uri| {
+        url.port().is_none() && url.authority().zip(url.host()).is_some_and(|(all, host)| !all.as_str().ends_with(host))
+    };
+    url.ok().filter(|url| matches!(url.scheme_str(), Some("ws" | "wss")) && !has_bad_port(url)).ok_or_else(bad)
 }

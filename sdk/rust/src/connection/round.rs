@@ -12,6 +12,11 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// How long a call waits for an endpoint's rate limit. Others at the same address may have used it up.
+const RATE_PATIENCE: Duration = Duration::from_secs(5);
 
 /// The [`Endpoint`] of a [`Sender`](crate::send::Sender) that gives up on a wrong or permanent answer once each endpoint has had its turn.
 #[derive(Debug)]
@@ -68,13 +73,22 @@ impl Connection {
         self.once_each(|| self.download_network()).await
     }
 
-    /// Goes to the first endpoint whose reply to `smt_nodeInfo` is wanted, or else to the first that answers.
-    pub async fn prefer(&self, is_wanted: impl Fn(&Value) -> bool) -> Result<()> {
+    /// Makes a call that must not run twice. It is repeated only if the rate limit has refused it.
+    pub async fn call_once(&self, method: &str, params: &Value) -> Result<Value> {
+        within_rate_limit(|| self.call(method, params)).await
+    }
+
+    /// Goes to the first endpoint whose reply to `smt_nodeInfo` is wanted, or else to the first that answers. In that case it returns how
+    /// many have not answered, and otherwise 0.
+    pub async fn prefer(&self, is_wanted: impl Fn(&Value) -> bool) -> Result<usize> {
         let mut seen = BTreeSet::new();
         loop {
             let (turn, link) = (self.turn(), self.link().await?);
-            if is_wanted(&link.info) || !seen.insert(link.index) {
-                return Ok(());
+            if is_wanted(&link.info) {
+                return Ok(0);
+            }
+            if !seen.insert(link.index) {
+                return Ok(self.endpoint_count() - seen.len());
             }
             self.fail_over(turn);
         }
@@ -100,6 +114,19 @@ impl Connection {
                 definite => return definite,
             }
         }
-        attempt().await
+        within_rate_limit(attempt).await
+    }
+}
+
+/// Repeats an attempt that the rate limit has refused, if the endpoint asks for only a short wait.
+pub(super) async fn within_rate_limit<T, F: Future<Output = Result<T>>>(attempt: impl Fn() -> F) -> Result<T> {
+    let end = Instant::now() + RATE_PATIENCE;
+    loop {
+        let result = attempt().await;
+        let refusal = result.as_ref().err().filter(|error| error.is(&["rate_limited"]));
+        match refusal.and_then(|error| error.number("retry_after_ms")).map(|ms| Duration::from_millis(ms.max(1))) {
+            Some(wait) if wait < end.saturating_duration_since(Instant::now()) => sleep(wait).await,
+            _ => return result,
+        }
     }
 }
