@@ -9,6 +9,7 @@ use crate::ingress;
 use crate::job::Taken;
 use crate::peers::PeerBook;
 use crate::sync::{Answer, Ask};
+use smt_gossip::RequestError;
 use smt_types::message::{self, NodeId};
 use smt_types::{Canonical as _, Epoch};
 use std::collections::BTreeMap;
@@ -33,6 +34,9 @@ const ASKED_OF_EACH_MAX: usize = 2;
 /// Time limit for an answer.
 const PATIENCE: Duration = Duration::from_secs(5);
 
+/// For so long, other replicas get the queries of one that has not answered in time.
+const SHUNNED: Duration = Duration::from_secs(30);
+
 /// How long a query tries again while other requests take the room at its replica.
 const BUSY_PATIENCE: Duration = Duration::from_millis(50);
 
@@ -55,7 +59,7 @@ impl Follower {
         let mut pace = tokio::time::interval(self.pace);
         pace.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         let mut queries = Queries::default();
-        let mut answers: JoinSet<(Vec<u8>, bool)> = JoinSet::new();
+        let (mut answers, mut silent) = (JoinSet::new(), BTreeMap::new());
         let (mut source, mut newest, mut since) = (self.handle.node(), Epoch(0), Instant::now());
         loop {
             while let Some((key, node, ask)) = queries.start_next(Instant::now()) {
@@ -68,10 +72,12 @@ impl Follower {
                     None => return,
                 },
                 Some(answer) = answers.join_next() => {
-                    let Ok((key, goes_on)) = answer else { continue };
-                    queries.running.remove(&key);
-                    if !goes_on {
-                        return;
+                    let Ok((key, outcome)) = answer else { continue };
+                    let node = queries.running.remove(&key);
+                    match outcome {
+                        Outcome::Done => {}
+                        Outcome::TimedOut => silent.extend(node.map(|node| (node, Instant::now()))),
+                        Outcome::CoreEnded => return,
                     }
                     continue;
                 }
@@ -91,17 +97,21 @@ impl Follower {
                     (source, ask)
                 }
             };
-            if let Some(node) = self.connected_replica(to) {
+            silent.retain(|_, since| since.elapsed() < SHUNNED);
+            if let Some(node) = self.connected_replica(to, &silent) {
                 queries.add(Instant::now(), node, ask);
             }
         }
     }
 
-    /// The requested replica, or another connected one of its shard.
-    fn connected_replica(&self, to: NodeId) -> Option<NodeId> {
+    /// The requested replica, or another connected one of its shard. One that is `silent` is chosen only if all are.
+    fn connected_replica(&self, to: NodeId, silent: &BTreeMap<NodeId, Instant>) -> Option<NodeId> {
         let connected = self.handle.swarm().connected();
         let mut here: Vec<NodeId> = connected.iter().filter_map(|peer| self.peer_book.node(peer)).collect();
         here.retain(|node| node.shard == to.shard);
+        if !here.iter().all(|node| silent.contains_key(node)) {
+            here.retain(|node| !silent.contains_key(node));
+        }
         here.sort_unstable();
         let index = usize::from(to.replica.0).checked_rem(here.len())?;
         if here.contains(&to) { Some(to) } else { here.get(index).copied() }
@@ -143,11 +153,22 @@ impl Queries {
     }
 }
 
-/// Sends a request and handles the answer. Returns `false` if the core has ended.
-async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask: &Ask) -> bool {
-    let Some(peer) = peer_book.peer(node) else { return true };
+/// How a request has ended.
+enum Outcome {
+    Done,
+    TimedOut,
+    CoreEnded,
+}
+
+/// Sends a request and handles the answer.
+async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask: &Ask) -> Outcome {
+    let Some(peer) = peer_book.peer(node) else { return Outcome::Done };
     let answer = match handle.swarm().request_when_free(peer, ask.encode(), BUSY_PATIENCE, PATIENCE).await {
         Ok(answer) => Answer::decode(&answer).map_err(|error| error.to_string()),
+        Err(RequestError::Timeout) => {
+            debug!(%node, "no answer in time");
+            return Outcome::TimedOut;
+        }
         Err(error) => Err(error.to_string()),
     };
     match answer {
@@ -156,7 +177,7 @@ async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask
             let mut messages = messages.into_iter().map(|message| (node, message)).peekable();
             while messages.peek().is_some() {
                 let group = messages.by_ref().take(ingress::GROUP_MAX).collect();
-                let Some(taken) = ingress::take_all(handle, group).await else { return false };
+                let Some(taken) = ingress::take_all(handle, group).await else { return Outcome::CoreEnded };
                 for _ in taken.into_iter().filter(|taken| *taken == Taken::Refused) {
                     ingress::blame(handle, peer_book, node, peer);
                 }
@@ -165,7 +186,7 @@ async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask
         Ok(_) => debug!(%node, "an answer to another question"),
         Err(error) => debug!(%node, error, "no answer"),
     }
-    true
+    Outcome::Done
 }
 
 #[cfg(test)]

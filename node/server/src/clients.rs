@@ -16,11 +16,11 @@ mod rate;
 
 pub(crate) use places::{Place, Places};
 
+use ipnet::IpNet;
 use rate::RateLimit;
 use smt_api::config::RpcConfig;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::{Memory, Share};
-#[cfg(doc)]
 use smt_base::host::client_networks;
 use smt_base::process::cpu_timed;
 use std::future::poll_fn;
@@ -39,7 +39,7 @@ const UNIT: Duration = Duration::from_micros(50);
 const PAUSE_MIN: Duration = Duration::from_millis(250);
 
 /// A kind of work that has its own limit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Budget {
     Calls,
     Connections,
@@ -158,6 +158,12 @@ impl Payer {
     /// The client, if it is one of this endpoint.
     pub(crate) fn client(&self) -> Option<&Client> {
         if let Payer::Client(client, _) = self { Some(client) } else { None }
+    }
+
+    /// The widest network around the client, and the kind of its work. `None` unless the payer is a client with limits.
+    pub(crate) fn account(&self) -> Option<(IpNet, Budget)> {
+        let Payer::Client(Client { ip, is_free: false, .. }, budget) = self else { return None };
+        client_networks(*ip).next_back().map(|(widest, _)| (widest, *budget))
     }
 
     /// Charges CPU time.

@@ -56,6 +56,8 @@ pub(crate) struct Request {
     method: &'static str,
     params: Vec<u8>,
     deadline: Instant,
+    /// A query waits for one of its client's turns.
+    is_query: bool,
     /// How long a healthy replica may take beyond a few round trips, before the next one is asked.
     expected: Duration,
     /// The replicas that have been sent the call and have not declined it.
@@ -70,22 +72,24 @@ impl Request {
 
     /// A call that waits for nothing.
     pub(crate) fn query(method: &'static str, params: &impl Serialize) -> Request {
-        // Encoding fails only for maps whose keys are no strings, and the replica refuses empty parameters.
-        Request::new(method, serde_json::to_vec(params).unwrap_or_default()).within(QUERY)
+        Request { is_query: true, ..Request::waiting(method, params).within(QUERY) }
     }
 
     /// A call that may wait until the deadline of the running request.
+    pub(crate) fn waiting(method: &'static str, params: &impl Serialize) -> Request {
+        // Encoding fails only for maps whose keys are no strings, and the replica refuses empty parameters.
+        Request::new(method, serde_json::to_vec(params).unwrap_or_default())
+    }
+
+    /// The same, with parameters that are encoded already.
     pub(crate) fn new(method: &'static str, params: Vec<u8>) -> Request {
-        Request { method, params, deadline: context::deadline(), expected: Duration::ZERO, holders: 0.into() }
+        let (deadline, expected) = (context::deadline(), Duration::ZERO);
+        Request { method, params, deadline, is_query: false, expected, holders: 0.into() }
     }
 
     /// Sets the time limit, but not beyond the deadline of the running request.
     pub(crate) fn within(self, limit: Duration) -> Request {
-        self.until(context::deadline().min(after(limit)))
-    }
-
-    pub(crate) fn until(self, deadline: Instant) -> Request {
-        Request { deadline, ..self }
+        Request { deadline: context::deadline().min(after(limit)), ..self }
     }
 
     /// Asks no second replica for so long, because the first one is expected to take that time.
@@ -103,7 +107,7 @@ impl Request {
 pub(crate) struct Forwarder {
     node: Node,
     links: Mutex<HashMap<PeerId, Arc<Link>>>,
-    /// The replica of each shard that has answered last.
+    /// The replica of each shard that was the quickest to answer the last call.
     preferred: Mutex<HashMap<ShardAddress, ReplicaIndex>>,
     pub(crate) homes: Homes,
 }
@@ -123,13 +127,13 @@ impl Forwarder {
         self.ask_shard(shard, &Request::of::<M>(params)).await
     }
 
-    /// Returns the first answer of a replica of `shard`. Several replicas may get the call, so that must be harmless.
+    /// Returns the first well-formed answer of a replica of `shard`. Several replicas may get the call, so that must be harmless.
     pub(crate) async fn ask_shard<R: DeserializeOwned>(
         &self,
         shard: ShardAddress,
         request: &Request,
     ) -> Result<R, RpcError> {
-        self.ask_replicas(shard, request, |answer| Some(answer.decode())).await?
+        self.ask_replicas(shard, request, |answer| serde_json::from_slice(&answer.outcome).ok()).await?
     }
 
     /// Returns the first answer of a replica of `shard` that passes `check`. One replica's error does not end the search.
@@ -221,13 +225,13 @@ impl Forwarder {
         let attempt = |replica| self.send(NodeId { shard, replica }, request, GRACE).map(move |sent| (replica, sent));
         let attempts = asking_order(first, size).map(|replica| attempt(replica).boxed()).collect();
         let mut attempts = Hedged::new(attempts, self.round_trips().saturating_add(request.expected), one_honest);
-        let (mut old, mut errors) = (Vec::new(), Vec::new());
+        let (mut old, mut errors, mut quickest) = (Vec::new(), Vec::new(), None);
         while let Some((replica, sent)) = attempts.next().await {
             match sent {
                 Ok(answer) if answer.is_behind => old.push(answer),
                 Ok(answer) => {
+                    lock(&self.preferred).insert(shard, *quickest.get_or_insert(replica));
                     if let Some(taken) = take(&answer) {
-                        lock(&self.preferred).insert(shard, replica);
                         return Ok(taken);
                     }
                 }
@@ -245,7 +249,9 @@ impl Forwarder {
         let peer = self.node.handle.visits.connected_peer(node).ok_or_else(|| silent("is not connected"))?;
         let limit = request.deadline.checked_add(grace).filter(|limit| *limit > Instant::now());
         let limit = limit.ok_or_else(|| silent("was not asked, because the time is over"))?;
-        let answer = self.link(peer).hand_over(request.method, request.params.clone(), request.deadline)?;
+        let link = self.link(peer);
+        let turn = if request.is_query { link.await_turn(request.deadline).await? } else { None };
+        let answer = link.hand_over(request.method, request.params.clone(), request.deadline, turn)?;
         request.holders.fetch_add(1, Ordering::Relaxed);
         let answer = timeout_at(limit, answer).await.map_err(|_| silent("has not answered in time"))?;
         let answer = answer.map_err(|_| silent("has not answered"))?;
@@ -278,9 +284,9 @@ impl Forwarder {
 
 /// The error for a call that no replica has answered.
 fn unanswered(shard: ShardAddress, request: &Request, mut errors: Vec<RpcError>) -> RpcError {
-    // `overloaded` promises that nothing was kept, so it is passed on only if no replica may have the call.
-    let is_overloaded = |error: &RpcError| error.kind == ErrorKind::Overloaded && request.holders() == 0;
-    if let Some(at) = errors.iter().position(is_overloaded) {
+    // These errors promise that nothing was kept, so they are passed on only if no replica may have the call.
+    let is_refusal = |error: &RpcError| matches!(error.kind, ErrorKind::Overloaded | ErrorKind::RateLimited);
+    if let Some(at) = errors.iter().position(is_refusal).filter(|_| request.holders() == 0) {
         return errors.swap_remove(at);
     }
     let why = errors.pop().map_or_else(|| "their answers are invalid".to_owned(), |error| error.message);

@@ -14,7 +14,6 @@ pub(crate) mod lookup;
 pub(crate) mod receipts;
 pub(crate) mod submit;
 
-use crate::context;
 use crate::forwarder::{Forwarder, Request};
 use crate::node::Node;
 use accounts::Accounts;
@@ -156,7 +155,7 @@ impl Payments {
             return Ok(self.accounts.wait_credited(&ids).await);
         }
         let params = ByIds { ids: ids.into_iter().map(Into::into).collect() };
-        self.forwarder.ask_shard(shard, &Request::query(WAIT_CREDITED, &params).until(context::deadline())).await
+        self.forwarder.ask_shard(shard, &Request::waiting(WAIT_CREDITED, &params)).await
     }
 }
 

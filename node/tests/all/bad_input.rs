@@ -124,7 +124,11 @@ fn transport_rows() -> Vec<Row> {
         row("malformed JSON", b"{\"jsonrpc\": \"2.0\", ".to_vec(), "malformed_json"),
         row("an empty body", Vec::new(), "malformed_json"),
         row("bytes that are no UTF-8", vec![0xff, 0xfe, 0x00], "malformed_json"),
-        row("nested too deep", deep, "malformed_json"),
+        row(
+            "nested too deep",
+            [br#"{"jsonrpc":"2.0","id":1,"method":"smt_getAccount","params":{"address":"#, &deep[..], b"}}"].concat(),
+            "invalid_params",
+        ),
         row("no request", b"17".to_vec(), "invalid_request"),
         row("no version", b"{\"id\": 1, \"method\": \"smt_nodeInfo\"}".to_vec(), "invalid_request"),
         row("unknown method", call("smt_mint", json!({})), "unknown_method"),
@@ -189,8 +193,7 @@ fn shard_rows(net: &Net, payer: &Person, payee: &Person, next: u64, balance: u64
             "faucet asked for too much",
             call("smt_faucet", json!({"address": text, "amount": "1000000001"})),
             "faucet_limit",
-        )
-        .retryable(),
+        ),
         row("history cursor of another account", history(&text, &hex::encode(payee.address.0)), "invalid_params"),
         row("no such shard", call("smt_getSnapshot", json!({"shard": "7"})), "unknown_shard"),
         row(

@@ -17,9 +17,9 @@ use std::time::{Duration, Instant};
 
 const MIB: f64 = (1 << 20) as f64;
 
-/// The memory that the node may have beyond what it had when idle and what it reports: buffers of connections, caches, and what the
-/// allocator keeps of freed requests.
-const CONSTANT_MIB: f64 = 64.0;
+/// The memory that the node may have beyond what it had when idle and what it reports: buffers of connections, caches, and the gaps in
+/// the allocator's pages. Long runs move between 15 and 60 MiB.
+const CONSTANT_MIB: f64 = 96.0;
 
 /// The fuzzers' addresses. The last three are in one IPv6 household.
 const CLIENTS: [&str; 4] = ["192.0.2.1", "2001:db8::1", "2001:db8:0:1::1", "2001:db8:0:2::1"];
@@ -207,7 +207,8 @@ fn fuzz(test: &str, is_follower: bool) {
     let (seed, seconds) = (seed(test, 1), std::env::var("SMT_FUZZ_SECONDS").map_or(20, |text| text.parse().unwrap()));
     let home = Home::paced("1", SEED, 1_000);
     let behind_proxy = |command: &mut std::process::Command| {
-        command.env("SMT_RPC_PROXIES", "127.0.0.1");
+        // By default the allocator keeps freed memory for five seconds, which would hide what is in use.
+        command.env("SMT_RPC_PROXIES", "127.0.0.1").env("MIMALLOC_PURGE_DELAY", "0");
     };
     let network = Network::start_with(&home, |_, command| behind_proxy(command));
     let net = network.net();
@@ -257,7 +258,7 @@ fn fuzz(test: &str, is_follower: bool) {
     assert!(kinds("smt_rpc_calls_total") == methods.len() && kinds("smt_rpc_errors_total") >= 10, "{counts:?}");
     assert!(!running.process.errors().contains("panicked"), "{}", running.process.errors());
 
-    // An allocator keeps freed memory for a while, so the highest report so far counts.
+    // Memory and metrics are not read at the same instant, so the highest report so far counts.
     let mut held_mib = 0f64;
     let unreported = busy.iter().map(|usage| {
         held_mib = held_mib.max(usage.held_mib);

@@ -21,6 +21,7 @@ use smt_hierarchy as hierarchy;
 use smt_node::prove::source::{at_epoch, header};
 use smt_node::run::replica_files::read_genesis;
 use smt_proofs::Source as _;
+use smt_replica::peers::forwarded;
 use smt_replica::peers::{Authenticator, PeerBook, tag};
 use smt_replica::sync;
 use smt_types::batch::BatchHeader;
@@ -72,10 +73,13 @@ impl Attacker {
         tokio::spawn(async move {
             while let Some(event) = events.recv().await {
                 if let SwarmEvent::Request { reply, body, .. } = event {
-                    if String::from_utf8_lossy(&body).contains(GetSnapshot::NAME)
-                        && let Some(lie) = next_lie.lock().unwrap().take()
-                    {
-                        reply.send(Bytes::from(lie.to_string())).ok();
+                    if let Some(calls) = forwarded::decode_request(&body) {
+                        let answer = |call: &forwarded::Call| {
+                            let lie = next_lie.lock().unwrap().take_if(|_| call.method == GetSnapshot::NAME);
+                            let outcome = lie.unwrap_or(json!("nonsense")).to_string().into_bytes();
+                            forwarded::Answer { id: call.id, outcome, is_behind: false, spent_us: 0 }
+                        };
+                        reply.send(calls.iter().map(answer).collect::<Vec<_>>().to_bytes().into()).ok();
                         continue;
                     }
                     let far = Epoch(1 << 40);
@@ -155,10 +159,8 @@ fn a_replica_that_serves_an_old_header_or_none_does_not_hold_its_shard_back() {
     let attacker = runtime.block_on(Attacker::start(&home, liar, &[network.running[&asker].peer.parse().unwrap()]));
     let mut forged = old.clone();
     forged.epoch = Decimal(u64::MAX);
-    let error = |kind| json!({ "error": RpcError::new(kind, "a lie") });
-    for lie in
-        [json!({ "result": old }), json!({ "result": forged }), error(ErrorKind::NotYet), error(ErrorKind::Pruned)]
-    {
+    let error = |kind| json!({ "Err": RpcError::new(kind, "a lie") });
+    for lie in [json!({ "Ok": old }), json!({ "Ok": forged }), error(ErrorKind::NotYet), error(ErrorKind::Pruned)] {
         eventually(&format!("the round's header in spite of {lie}"), LONG, || {
             let round = Some(Decimal(net.at(asker).cut(None)?.round.0 - 5));
             let query = SnapshotQuery { shard: liar.shard.into(), epoch: None, round };
@@ -423,7 +425,7 @@ impl Liar {
 
     /// Lies in every epoch, until the sender of `stop` is dropped.
     fn lie(&self, stop: &mpsc::Receiver<()>) {
-        let (forged, mut signed) = (json!({ "result": self.forged_snapshot() }), Epoch(0));
+        let (forged, mut signed) = (json!({ "Ok": self.forged_snapshot() }), Epoch(0));
         while stop.recv_timeout(Duration::from_millis(200)) == Err(RecvTimeoutError::Timeout) {
             // Counted under the lock, so that a test that sees the forgery also sees its count.
             self.attacker.header_lie.lock().unwrap().get_or_insert_with(|| {

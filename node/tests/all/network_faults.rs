@@ -128,16 +128,15 @@ fn two_stopped_stall_with_a_retryable_error_until_one_is_back() {
     for endpoint in [net.at(left), &net.endpoints[0]] {
         assert_eq!(net.verify(&endpoint.receipt(before.payment.id()).unwrap()).unwrap().payment(), &before);
     }
-    // The faucet finishes the payment of a client that has given up, and then pays the next one.
-    let [hasty, patient] = [1, 2].map(|seed| Person::in_shard(&mut Rng(seed), shard));
-    for person in [&hasty, &patient] {
+    // The faucet finishes the payments that it has signed, and tells their clients not to ask again.
+    let [one, other] = [1, 2].map(|seed| Person::in_shard(&mut Rng(seed), shard));
+    for person in [&one, &other] {
         let wish = Faucet { address: person.text(), amount: Some(Decimal(9)), wait: None, timeout_ms: Some(200) };
         let refused = net.at(left).client.call::<CallFaucet>(&wish).unwrap_err();
-        assert!(refused.retryable(), "{refused}");
+        assert!(refused.kind() == Some(ErrorKind::Timeout) && !refused.retryable(), "{refused}");
     }
     local.resume(first);
-    net.at(left).faucet(&patient, Some(9));
-    [hasty, patient].iter().for_each(|person| net.at(left).expect_account(person, 9, 0));
+    [one, other].iter().for_each(|person| net.at(left).expect_account(person, 9, 0));
     net.check_final(&signed, &net.at(left).pay(&signed, WaitFor::Final));
     net.at(first).expect_account(payer, net.start_balance - 7, 2);
     // The waiting money arrives with the shard's next cuts.

@@ -1,16 +1,20 @@
 //! Forwarding while strangers' calls wait, and while a replica hangs.
 
+use crate::network_programs::object;
+use crate::network_watches::{getter, notification};
 use crate::support::join::{BALANCE, meshed};
 use crate::support::net::{Caller, Endpoint, LONG, LONG_MS, Person, Rng, cbor, eventually, node, turn, wire};
 use crate::support::socket::Socket;
 use serde_json::json;
 use smt_api::error::ErrorKind;
+use smt_api::memory::CALL_BYTES;
 use smt_api::methods::CallFaucet;
-use smt_api::schema::{Faucet, WaitFor};
+use smt_api::schema::{Faucet, WILLS_MAX, WaitFor};
 use smt_api::wire::Decimal;
+use smt_attacks::Source;
 use smt_harness::{Signal, probe};
 use smt_ledger::objects::KeyValue;
-use smt_types::{Canonical as _, ShardAddress};
+use smt_types::{Canonical as _, Operation, ShardAddress};
 use std::time::{Duration, Instant};
 
 fn metric(endpoint: &Endpoint, name: &str) -> f64 {
@@ -41,6 +45,91 @@ fn calls_that_can_never_run_keep_no_other_client_of_a_follower_waiting() {
     following.operate(&Caller::new(&following, Rng(2).key()).sign("add", &json!(["n", 1]))).unwrap();
     assert_eq!(following.account(&alice).unwrap().balance.0, BALANCE - 5);
     assert_eq!(socket.within(Duration::ZERO), None, "the stranger's calls still wait");
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn a_stranger_who_fills_his_share_freezes_no_watch_and_holds_up_no_will_of_others() {
+    const STRANGER: &str = "192.0.2.1";
+    let _turn = turn();
+    let (home, _, network, net) = meshed("1");
+    let (_follower, following) = network.follower(&home, ShardAddress::ROOT, |command| {
+        command.env("SMT_RPC_PROXIES", "127.0.0.1").env("SMT_RPC_RATE_PER_S", "100000");
+    });
+    let (url, mut writer) = (following.client.url(), Caller::new(&following, Rng(2).key()));
+    // The stranger subscribes first, so he pays for the shared watch.
+    let [_first, mut honest] = [STRANGER, "192.0.2.2"].map(|client| {
+        let mut socket = Socket::through_proxy(url, client);
+        socket.send(1, "smt_subscribe", getter(&writer.object, KeyValue::method("get").unwrap(), json!(["colour"])));
+        notification(&mut socket);
+        socket
+    });
+    let stranger = Caller { seq: 1, ..Caller::new(&following, Rng(1).key()) };
+    let stuck = |lane| hex::encode(Caller { lane, ..stranger.clone() }.sign("add", &json!(["n", 1])).to_bytes());
+    let mut sockets: Vec<Socket> = (0..12).map(|_| Socket::through_proxy(url, STRANGER)).collect();
+    for (lane, at) in (0..).zip((0..sockets.len()).flat_map(|at| [at; 250])) {
+        sockets[at].send(lane, "smt_submitOperation", json!({ "operation": stuck(lane), "timeout_ms": LONG_MS }));
+    }
+    eventually("his share of every replica is full", LONG, || {
+        let mut replies = sockets.iter_mut().filter_map(|socket| socket.within(Duration::from_millis(10)));
+        replies.find(|reply| reply["error"]["data"]["kind"] == "overloaded").ok_or("no call is refused")
+    });
+    writer.call(&net.endpoints[0], "put", &json!(["colour", "red"]));
+    assert!(honest.within(Duration::from_secs(20)).is_some_and(|news| news["params"]["closed"].is_null()));
+
+    // His wills count against the same share, and so are refused as well.
+    let held = || net.endpoints.iter().map(|replica| metric(replica, "smt_forwarded_held_bytes")).sum::<f64>();
+    let (before, mut leaving) = (held(), Socket::through_proxy(url, STRANGER));
+    for lane in 0..WILLS_MAX as u64 {
+        leaving.send(lane, "smt_setWill", json!({ "name": lane.to_string(), "operation": stuck(10_000 + lane) }));
+        assert!(leaving.next()["error"].is_null());
+    }
+    drop(leaving);
+    std::thread::sleep(Duration::from_secs(1));
+    assert!(held() < before + (WILLS_MAX * CALL_BYTES) as f64, "{} after {before}", held());
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn an_answer_that_is_too_long_to_be_forwarded_fails_only_its_own_call() {
+    const VALUES: u32 = 72;
+    let (_turn, wallet) = (turn(), tempfile::tempdir().unwrap());
+    let (home, _, network, net) = meshed("1");
+    let (_follower, following) = network.follower(&home, ShardAddress::ROOT, |_| {});
+    // A key is the four bytes of the arguments `[256 + n]`. A replay lists all that its operation has read.
+    let write =
+        "(call $arguments (i32.const 0)) (call $write (i32.const 0) (i32.const 4) (i32.const 8) (i32.const 65000))";
+    let read = |n: u32| {
+        format!(
+            "(i32.store (i32.const 0) (i32.const {})) (drop (call $read (i32.const 0) (i32.const 4) (i32.const 8) (i32.const 1)))",
+            n << 24 | 0x01_19_81
+        )
+    };
+    let (path, read_all) = (wallet.path().join("large.wasm"), (0..VALUES).map(read).collect::<String>());
+    std::fs::write(&path, Source::new(&[(1, write), (2, &read_all)]).module()).unwrap();
+    let made = object(&net.endpoints[0], &wallet, &["publish", path.to_str().unwrap()]);
+    let mut caller =
+        Caller { object: made["object"].as_str().unwrap().into(), ..Caller::new(&following, Rng(1).key()) };
+    for n in 0..VALUES {
+        let signed = Caller { lane: n.into(), ..caller.clone() }.sign("1", &[256 + n]);
+        net.endpoints[0].operate(&signed).unwrap();
+    }
+    let reading = Operation { fuel: 10_000_000, ..caller.sign("2", &[0; 0]).operation }.sign(&caller.key);
+    let ordinal = net.endpoints[0].operate(&reading).unwrap().ordinal;
+
+    // This call waits for seq 1 of its lane, so it is under way during the replay.
+    let mut socket = Socket::open(following.client.url());
+    let waiting = hex::encode(Caller { seq: 2, ..caller.clone() }.sign("1", &[256]).to_bytes());
+    socket.send(1, "smt_submitOperation", json!({ "operation": waiting, "timeout_ms": LONG_MS }));
+    eventually("the replay is refused as too long", LONG, || {
+        socket.send(2, "smt_replayOperation", json!({ "object": caller.object, "ordinal": ordinal }));
+        let reply = socket.next();
+        assert_eq!(reply["id"], 2, "{reply}");
+        Some(()).filter(|()| reply["error"]["data"]["kind"] == "response_too_large").ok_or(reply)
+    });
+    caller.seq = 1;
+    net.endpoints[0].operate(&caller.sign("1", &[256])).unwrap();
+    assert!(socket.next()["error"].is_null());
 }
 
 #[test]

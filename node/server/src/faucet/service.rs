@@ -7,7 +7,7 @@ use crate::node::Node;
 use crate::payments::Payments;
 use smt_api::convert::address_text;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::methods::{CallFaucet, GetNodeInfo};
+use smt_api::methods::{CallFaucet, GetNodeInfo, MethodDef as _};
 use smt_api::schema::{self, Submitted, WaitFor};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::Ledger as _;
@@ -59,7 +59,7 @@ impl FaucetService {
     /// Has exactly one replica of a shard pay, because each would pay from its own account. A query first finds one that answers.
     async fn forward(&self, shard: ShardAddress, params: &schema::Faucet) -> Result<Submitted, RpcError> {
         let replica = ReplicaIndex(self.forwarder.forward::<GetNodeInfo>(shard, &schema::Empty {}).await?.replica);
-        let request = Request::of::<CallFaucet>(params).until(context::deadline());
+        let request = Request::waiting(CallFaucet::NAME, params);
         match self.forwarder.ask_patiently::<Submitted>(NodeId { shard, replica }, &request).await {
             Err(error) if error.retryable && request.holders() > 0 => {
                 let text =

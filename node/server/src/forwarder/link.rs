@@ -2,25 +2,33 @@
 //!
 //! The replica holds a call in memory until it has answered. So a call is charged to its client for that long, even if the client has gone,
 //! out of a window that is smaller than what a replica grants to a node.
+//!
+//! The replica cannot tell this node's clients apart, and a query's time and the length of its answer are known only afterwards. So a client
+//! has only a few queries at a replica at once. Its others wait here, and are refused if those have overdrawn its budget.
 
-use crate::clients::Payer;
+use crate::clients::{Budget, Payer};
 use crate::context::{self, after};
+use crate::lock;
 use crate::queue::Queue;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use ipnet::IpNet;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::{Charge, Memory, Share};
 use smt_gossip::{OTHER_REQUEST_BYTES_MAX, PeerId, SwarmHandle};
 use smt_replica::ReplicaHandle;
 use smt_replica::peers::forwarded::{self, Answer, CALLS_MAX, Call};
 use std::collections::HashMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use tokio::sync::{mpsc, oneshot};
-use tokio::time::Instant;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::time::{Instant, timeout_at};
 
 /// The memory that the calls of this node's clients share at a replica.
 const WINDOW_BYTES: usize = 32 << 20;
+
+/// Most queries that a client and the networks around it have at a replica at once, for calls and again for subscriptions.
+const QUERIES_MAX: usize = 32;
 
 /// Requests under way at once: one that the replica holds open, and the one that releases it.
 const REQUESTS_MAX: usize = 2;
@@ -44,6 +52,8 @@ pub(super) struct Link {
     window: Arc<Memory>,
     /// The account for the calls of the node itself.
     own: Share,
+    /// The turns of the clients' queries.
+    turns: Mutex<HashMap<(IpNet, Budget), Arc<Semaphore>>>,
 }
 
 /// A call that has no answer yet.
@@ -53,6 +63,7 @@ struct Pending {
     payer: Payer,
     since: Instant,
     _charge: Charge,
+    _turn: Option<OwnedSemaphorePermit>,
 }
 
 impl Link {
@@ -61,10 +72,34 @@ impl Link {
         let (calls, handed_over) = mpsc::unbounded_channel();
         handle.spawn(run(handle.swarm().clone(), peer, handed_over));
         let window = Memory::new(WINDOW_BYTES, 0);
-        Link { calls, own: Share::of(&window), window }
+        Link { calls, own: Share::of(&window), window, turns: Mutex::default() }
     }
 
-    /// Queues a call of the running request. The receiver fails if the answer is lost.
+    /// Waits until the client of the running request may send another query. The node's own queries need no turn.
+    ///
+    /// # Errors
+    /// `overloaded` if no turn is free by the deadline; `rate_limited`.
+    pub(super) async fn await_turn(&self, deadline: Instant) -> Result<Option<OwnedSemaphorePermit>, RpcError> {
+        let payer = context::payer();
+        let Some(account) = payer.account() else { return Ok(None) };
+        let turn = timeout_at(deadline, self.turns_of(account).acquire_owned()).await;
+        let busy = || RpcError::new(ErrorKind::Overloaded, format!("this client has {QUERIES_MAX} queries under way"));
+        payer.check()?;
+        Ok(turn.map_err(|_| busy())?.ok())
+    }
+
+    fn turns_of(&self, account: (IpNet, Budget)) -> Arc<Semaphore> {
+        let mut turns = lock(&self.turns);
+        if turns.len() == turns.capacity() {
+            // Idle clients are forgotten before the table grows. The spare room keeps that rare.
+            turns.retain(|_, turns| Arc::strong_count(turns) > 1);
+            let busy = turns.len();
+            turns.reserve(busy);
+        }
+        turns.entry(account).or_insert_with(|| Arc::new(Semaphore::new(QUERIES_MAX))).clone()
+    }
+
+    /// Queues a call of the running request, which keeps its turn until it is answered. The receiver fails if the answer is lost.
     ///
     /// # Errors
     /// `overloaded` if the client's calls fill its share of the window; `body_too_large`.
@@ -73,6 +108,7 @@ impl Link {
         method: &str,
         params: Vec<u8>,
         deadline: Instant,
+        turn: Option<OwnedSemaphorePermit>,
     ) -> Result<oneshot::Receiver<Answer>, RpcError> {
         if params.len().saturating_add(ENVELOPE_BYTES) > OTHER_REQUEST_BYTES_MAX {
             let text = format!("the parameters have {} bytes, which is too long to be forwarded", params.len());
@@ -81,8 +117,14 @@ impl Link {
         let call = Call { id: 0, method: method.to_owned(), params, timeout_ms: 0, viewer: context::viewer() };
         let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
         let share = payer.client().map_or_else(|| self.own.clone(), |client| client.memory.within(&self.window));
-        let pending =
-            Pending { reply, deadline, payer, since: Instant::now(), _charge: share.take(call.held_bytes())? };
+        let pending = Pending {
+            reply,
+            deadline,
+            payer,
+            since: Instant::now(),
+            _charge: share.take(call.held_bytes())?,
+            _turn: turn,
+        };
         // If the task has ended, dropping the call fails the receiver.
         drop(self.calls.send((call, pending)));
         Ok(answer)
@@ -141,7 +183,8 @@ impl Calls {
 
     fn deliver(&mut self, answers: Vec<Answer>) {
         for answer in answers {
-            let Some(Pending { reply, payer, since, .. }) = self.sent.remove(&answer.id) else { continue };
+            // The turn ends only after the client has been charged.
+            let Some(Pending { reply, payer, since, _turn, .. }) = self.sent.remove(&answer.id) else { continue };
             payer.spend(Duration::from_micros(answer.spent_us.into()).min(since.elapsed()).min(SPENT_MAX));
             // The client may be gone, or another replica may have been faster.
             drop(reply.send(answer));

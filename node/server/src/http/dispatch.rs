@@ -160,7 +160,7 @@ pub(crate) struct Dispatcher {
     handler: Box<dyn Handler>,
     pub(crate) config: RpcConfig,
     pub(crate) clients: Arc<Clients>,
-    traffic: Traffic,
+    pub(crate) traffic: Traffic,
     /// Open calls of all WebSockets.
     pub(crate) socket_calls: AtomicUsize,
 }
@@ -339,11 +339,12 @@ impl Dispatcher {
         login::verify(&text, &self.handler.realm(), &self.config.allowed_hosts, caller.local)
     }
 
-    /// Submits the wills of a connection that has ended. Its client has paid for them already.
-    pub(super) async fn execute(&self, wills: &Wills) {
+    /// Submits the wills of a connection that has ended. Its client has paid their price, but they still count against its other limits.
+    pub(super) async fn execute(&self, wills: &Wills, client: &Client) {
         let wills = wills.take();
         let all = wills.iter().map(|(operation, _)| self.insist(operation)).collect::<Vec<_>>();
-        if tokio::time::timeout(WILL_PATIENCE, join_all(all)).await.is_err() {
+        let context = Context { viewer: None, payer: client.paying(Budget::Calls), deadline: None };
+        if tokio::time::timeout(WILL_PATIENCE, context.scope(join_all(all))).await.is_err() {
             tracing::debug!("a will has not run in time");
         }
     }

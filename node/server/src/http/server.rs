@@ -259,6 +259,7 @@ impl Shared {
         let place = client.map(|ip| self.place_for(ip, evicted)).transpose()?;
         let max = self.dispatcher.config.connections_max;
         if self.open.load(Ordering::Relaxed) >= max && !self.places.evict_for(client) {
+            self.dispatcher.traffic.failed(ErrorKind::TooManyConnections);
             return Err(RpcError::new(ErrorKind::TooManyConnections, format!("all {max} connections are in use"))
                 .with("max", max));
         }
@@ -268,6 +269,7 @@ impl Shared {
 
     fn place_for(&self, ip: IpAddr, evicted: &CancellationToken) -> Result<Place, RpcError> {
         self.places.enter(ip, evicted.clone()).map_err(|(network, max)| {
+            self.dispatcher.traffic.failed(ErrorKind::TooManyConnections);
             let name = network_name(network);
             let text =
                 format!("{name} already has {max} connections, the maximum per address (connections_per_address_max)");

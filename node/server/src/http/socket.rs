@@ -68,7 +68,7 @@ pub(crate) async fn run(
     let code = stop.run_until_cancelled(evicted.run_until_cancelled(serve)).await.flatten();
     let closing = tokio::time::timeout(CLOSE_TIMEOUT, connection.close(code.unwrap_or(CloseCode::Away)));
     // The client may be gone.
-    futures::future::join(dispatcher.execute(&wills), closing).await.1.ok();
+    futures::future::join(dispatcher.execute(&wills, client), closing).await.1.ok();
 }
 
 struct Connection<'a, S> {

@@ -83,9 +83,13 @@ impl Watch {
         lock(&self.watchers).issued
     }
 
-    /// Who pays for the next run of the getter; `None` if all watchers have overdrawn their budgets.
-    pub(crate) fn payer(&self) -> Option<Payer> {
-        lock(&self.watchers).sinks.values().map(|(_, payer)| payer).find(|payer| payer.overdraft().is_none()).cloned()
+    /// Who pays for the next run of the getter: the oldest watcher that has not overdrawn its budget, and does not share its limits with
+    /// one that has been `refused`.
+    pub(crate) fn payer(&self, refused: &[Payer]) -> Option<Payer> {
+        let can_pay = |payer: &&Payer| {
+            payer.overdraft().is_none() && refused.iter().all(|other| other.account() != payer.account())
+        };
+        lock(&self.watchers).sinks.values().map(|(_, payer)| payer).find(can_pay).cloned()
     }
 
     /// Sets the memory that the watch takes. Watchers that cannot afford it in their turn lose their subscription.

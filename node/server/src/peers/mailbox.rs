@@ -13,7 +13,7 @@ use futures::{FutureExt as _, StreamExt as _};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::{CALL_BYTES, Charge, Memory, Share};
 use smt_api::schema::TIMEOUT_MS_MAX;
-use smt_gossip::{PeerId, ReplySlot};
+use smt_gossip::{PeerId, RESPONSE_BYTES_MAX, ReplySlot};
 use smt_replica::ingress::Forwarded;
 #[cfg(doc)]
 use smt_replica::peers::forwarded;
@@ -34,6 +34,9 @@ const REQUESTS_MAX: usize = 4;
 
 /// A response takes no further answer beyond this length.
 const RESPONSE_BYTES: usize = 1 << 20;
+
+/// The longest answer that fits a response. A response that cannot be sent would fail the calls of all the node's clients.
+const ANSWER_BYTES_MAX: usize = RESPONSE_BYTES_MAX - CALL_BYTES;
 
 /// A node that has sent no request for so long has gone, and its calls are dropped.
 const IDLE: Duration = Duration::from_secs(10);
@@ -126,7 +129,13 @@ impl Mailboxes {
         let context = Context { viewer: call.viewer, payer: payer.clone(), deadline: Some(after(timeout)) };
         let work = Box::pin(context.scope(AssertUnwindSafe(self.router.serve(&call, is_guest)).catch_unwind()));
         let outcome = match tokio::time::timeout(timeout.saturating_add(GRACE), payer.meter(work)).await {
-            Ok(Ok(Ok(reply))) => reply,
+            Ok(Ok(Ok(reply))) if reply.len() <= ANSWER_BYTES_MAX => reply,
+            Ok(Ok(Ok(_))) => {
+                let text = format!(
+                    "the reply is longer than the {ANSWER_BYTES_MAX} bytes that can be forwarded: ask for less"
+                );
+                failure(&RpcError::new(ErrorKind::ResponseTooLarge, text).with("max", ANSWER_BYTES_MAX))
+            }
             Ok(Ok(Err(error))) => failure(&error),
             Ok(Err(_panic)) => {
                 failure(&RpcError::new(ErrorKind::Internal, "the replica has failed with an internal error"))

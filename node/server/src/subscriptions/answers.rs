@@ -36,6 +36,9 @@ const TICK: Duration = Duration::from_secs(1);
 /// After these errors a getter runs again.
 const BUSY: [ErrorKind; 3] = [ErrorKind::Overloaded, ErrorKind::RateLimited, ErrorKind::Timeout];
 
+/// After so many watchers have been refused, the node itself is probably too busy, and the watch tries only one more in each tick.
+const REFUSED_MAX: usize = 8;
+
 /// Longer answers are compared in their object's turn on the threads for getters.
 const COMPARED_AT_ONCE_BYTES: usize = 16 << 10;
 
@@ -113,10 +116,13 @@ impl Answers {
 
     async fn serve_watch(self: &Arc<Self>, watch: &Watch) -> Result<(), RpcError> {
         let (mut last, mut served, mut after) = (None::<Arc<Version>>, 0, 0);
+        // A watcher that has used up its own limits must not hold up the others, so the next one pays instead.
+        let mut refused = Vec::new();
         loop {
             // Later watchers wait for the next run, because they may know a newer state than this one reads.
             let (joined, began) = (watch.issued(), Instant::now());
-            let Some(payer) = watch.payer() else {
+            let Some(payer) = watch.payer(&refused) else {
+                refused.clear();
                 sleep(TICK).await;
                 continue;
             };
@@ -126,7 +132,11 @@ impl Answers {
             let run = Box::pin(context.clone().scope(self.run_getter(&watch.query, after)));
             let Run { ordinal, outcome, reads, has_read_caller, pause } = match context.payer.clone().meter(run).await {
                 Err(error) if BUSY.contains(&error.kind) => {
-                    sleep(TICK).await;
+                    refused.push(context.payer);
+                    if refused.len() >= REFUSED_MAX {
+                        refused.remove(0);
+                        sleep(TICK).await;
+                    }
                     continue;
                 }
                 run => run?,

@@ -7,6 +7,7 @@ use smt_types::patch::{self, Frame};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio_tungstenite::tungstenite::Message;
+use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
 pub struct Socket {
@@ -22,8 +23,15 @@ pub struct Socket {
 
 impl Socket {
     pub fn open(url: &str) -> Socket {
+        Socket::through_proxy(url, "127.0.0.1")
+    }
+
+    /// Connects as a proxy does for the client at this address.
+    pub fn through_proxy(url: &str, client: &str) -> Socket {
+        let mut request = (url.replace("http://", "ws://") + "/").into_client_request().unwrap();
+        request.headers_mut().insert("x-forwarded-for", client.parse().unwrap());
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        let stream = runtime.block_on(connect_async(url.replace("http://", "ws://") + "/")).unwrap().0;
+        let stream = runtime.block_on(connect_async(request)).unwrap().0;
         Socket { stream, runtime, answers: BTreeMap::new(), received: 0, login: None }
     }
 
