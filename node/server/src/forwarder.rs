@@ -1,8 +1,8 @@
 //! Forwards calls to replicas.
 //!
 //! A call is handed over, and its answer comes back later ([`link`]). So a call that waits holds nothing but memory, which is charged to
-//! its client. Each replica gets a call at most once; only clients repeat requests. The replica that has answered last is asked first, and
-//! the next one as well if the answer takes more than a few round trips. All of them share the deadline of the client's request.
+//! its client. Each replica gets a call at most once; only clients repeat requests. The replica that was quickest last time is asked first,
+//! and the next one as well if the answer takes more than a few round trips. All of them share the deadline of the client's request.
 //!
 //! | module | purpose |
 //! | --- | --- |
