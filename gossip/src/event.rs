@@ -31,6 +31,8 @@ pub enum SwarmEvent {
     OtherRequest {
         /// The sender; the connection proves it.
         from: PeerId,
+        /// The address that its connection comes from. An IPv6 address is cut to its /48.
+        origin: Option<std::net::IpAddr>,
         /// The request, at most [`crate::OTHER_REQUEST_BYTES_MAX`] bytes.
         body: Bytes,
         /// For the response. Dropping it unused tells the sender at once.

@@ -1,5 +1,6 @@
 //! Handles libp2p's events.
 
+use std::net::IpAddr;
 use std::{
     sync::Arc,
     time::{Duration, Instant},
@@ -36,8 +37,10 @@ impl From<Verdict> for gossipsub::MessageAcceptance {
 impl Driver {
     pub(super) fn on_swarm(&mut self, swarm: &mut Swarm<Behaviour>, happened: Happened<BehaviourEvent>) {
         match happened {
-            Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Exchange(event))) => self.on_exchange(event, false),
-            Happened::Behaviour(BehaviourEvent::OtherExchange(event)) => self.on_exchange(event, true),
+            Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Exchange(event))) => {
+                self.on_exchange(swarm, event, false)
+            }
+            Happened::Behaviour(BehaviourEvent::OtherExchange(event)) => self.on_exchange(swarm, event, true),
             Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Gossip(event))) => self.on_gossip(swarm, event),
             Happened::Behaviour(BehaviourEvent::Talk(TalkEvent::Messages(event))) => match event {},
             Happened::Behaviour(BehaviourEvent::Ping(event)) => self.on_ping(swarm, event),
@@ -140,12 +143,21 @@ impl Driver {
         }
     }
 
-    fn on_exchange(&mut self, event: request_response::Event<Request, Bytes>, is_other: bool) {
+    fn on_exchange(
+        &mut self,
+        swarm: &Swarm<Behaviour>,
+        event: request_response::Event<Request, Bytes>,
+        is_other: bool,
+    ) {
         let id = |request_id| QuestionId { as_other: is_other, request_id };
         match event {
-            request_response::Event::Message { peer, message: Message::Request { request, channel, .. }, .. } => {
+            request_response::Event::Message {
+                peer,
+                connection_id,
+                message: Message::Request { request, channel, .. },
+            } => {
                 if is_other {
-                    self.on_other_request(peer, request, channel);
+                    self.on_other_request(peer, swarm.behaviour().talk.origin(connection_id), request, channel);
                 } else {
                     self.on_request(peer, request, channel);
                 }
@@ -178,7 +190,13 @@ impl Driver {
     }
 
     /// Another peer's request. It is refused while members wait for the application, and when too many are under way.
-    fn on_other_request(&mut self, from: PeerId, request: Request, channel: ResponseChannel<Bytes>) {
+    fn on_other_request(
+        &mut self,
+        from: PeerId,
+        origin: Option<IpAddr>,
+        request: Request,
+        channel: ResponseChannel<Bytes>,
+    ) {
         let (Request::Question(body, budget), Some(answers)) = (request, self.reply_to.upgrade()) else {
             return;
         };
@@ -188,7 +206,7 @@ impl Driver {
             return;
         }
         let reply = ReplySlot { channel, answers, permit };
-        self.inbox.push(SwarmEvent::OtherRequest { from, body, reply }, budget);
+        self.inbox.push(SwarmEvent::OtherRequest { from, origin, body, reply }, budget);
     }
 
     fn on_response(&mut self, id: QuestionId, response: Bytes) {

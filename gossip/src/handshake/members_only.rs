@@ -106,6 +106,11 @@ impl<B> MembersOnly<B> {
         self.members.iter().any(|member| member.connection == connection)
     }
 
+    /// Where a peer that is no committee member comes from. An IPv6 address is cut to its /48.
+    pub(crate) fn origin(&self, connection: ConnectionId) -> Option<IpAddr> {
+        self.others.iter().find(|other| other.connection == connection)?.from
+    }
+
     /// Whether `B` runs on this connection.
     fn is_heard(&self, connection: ConnectionId) -> bool {
         !self.ask_only && self.is_member(connection)

@@ -149,6 +149,11 @@ impl Share {
         Share { connection: self.connection.clone(), clients }
     }
 
+    /// What the widest network around the client holds beyond the guarantees of its connections, in bytes.
+    pub fn held(&self) -> usize {
+        self.clients.last().map_or(0, |widest| self.connection.of.lock().held_by(*widest))
+    }
+
     /// Takes `bytes` more.
     ///
     /// # Errors

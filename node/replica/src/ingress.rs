@@ -39,6 +39,8 @@ pub struct Forwarded {
     pub reply: ReplySlot,
     /// Whether the sender is no replica.
     pub is_guest: bool,
+    /// A guest's address. Anybody can make up any number of identities, so limits for guests count by address.
+    pub origin: Option<std::net::IpAddr>,
 }
 
 /// Answers clients' requests that other replicas forward.
@@ -89,13 +91,13 @@ pub(crate) async fn run(
             }
             // Only replicas may forward requests.
             Some(SwarmEvent::Request { from, body, reply }) if peer_book.speaker(&from).is_some() => {
-                answer(Forwarded { from, body, reply, is_guest: false })
+                answer(Forwarded { from, body, reply, is_guest: false, origin: None })
             }
             // The handshake also lets in peers that are only to be asked for hand-overs.
-            Some(SwarmEvent::OtherRequest { from, body, reply })
+            Some(SwarmEvent::OtherRequest { from, origin, body, reply })
                 if guests.has(&from) || peer_book.node(&from).is_some() =>
             {
-                answer(Forwarded { from, body, reply, is_guest: true })
+                answer(Forwarded { from, body, reply, is_guest: true, origin })
             }
             Some(SwarmEvent::Refused { peer, refusal }) => {
                 warn!(%peer, %refusal, "disconnected from a peer");

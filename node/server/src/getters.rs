@@ -111,7 +111,7 @@ const STACK_BYTES: usize = 8 << 20;
 
 impl Pool {
     fn lock(&self) -> MutexGuard<'_, Queue> {
-        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+        crate::lock(&self.queue)
     }
 
     fn work(&self, running_max: usize) {

@@ -316,7 +316,7 @@ metrics! {
     Gauge "smt_rpc_connections": "Open connections of clients", |s| count(s.traffic.connections);
     Gauge "smt_rpc_held_bytes": "Memory held for running requests and unsent replies and events; at most `memory_bytes_max`", |s| count(s.traffic.held);
     Counter "smt_rpc_charged_seconds_total": "CPU time that the rate limit has charged to clients; those on this machine are free", |s| one(s.traffic.charged.as_secs_f64());
-    Gauge "smt_forwarded_held_bytes": "Memory held for calls that other nodes have forwarded, and for their answers; at most 192 MiB for replicas and as much for followers",
+    Gauge "smt_forwarded_held_bytes": "Memory held for calls that other nodes have forwarded, and for their answers; at most 288 MiB for replicas and as much for followers",
         |s| count(s.forwarded_bytes);
     Gauge "smt_getters_waiting": "Getters and replays that wait for a thread; at most 8,192", |s| count(s.getters_waiting);
     Counter "smt_getter_runs_total": "Getters that have run because the cache lacked their answer", |s| count(s.getter_runs);

@@ -1,15 +1,15 @@
-//! A queue of calls or answers between two nodes, in which short items pass long ones.
+//! A queue of calls or answers between two nodes, in which light items pass heavy ones. An item usually weighs its length.
 //!
 //! All clients of a node share its link to a replica. Honest calls and their answers are mostly short, so a stranger who fills the link
 //! with long ones delays only those that are as long as his.
 
 use std::collections::BTreeMap;
 
-/// Items up to this length keep their order. Longer ones keep it among those within the same power of two.
-const SHORT_BYTES: usize = 4 << 10;
+/// Items up to this weight keep their order. Heavier ones keep it among those within the same power of two.
+const LIGHT: usize = 4 << 10;
 
 pub(crate) struct Queue<T> {
-    /// Each item with its length, by its class of length and its number.
+    /// Each item with its length, by its class of weight and its number.
     items: BTreeMap<(usize, u64), (usize, T)>,
     pushed: u64,
 }
@@ -24,13 +24,17 @@ impl<T> Queue<T> {
     }
 
     pub(crate) fn push(&mut self, bytes: usize, item: T) {
-        self.pushed = self.pushed.wrapping_add(1);
-        self.items.insert((bytes.max(SHORT_BYTES).next_power_of_two(), self.pushed), (bytes, item));
+        self.push_weighted(bytes, bytes, item);
     }
 
-    /// Removes one of the longest items, if it has more than so many bytes.
-    pub(crate) fn pop_longer_than(&mut self, bytes: usize) -> Option<T> {
-        Some(self.items.last_entry().filter(|longest| longest.get().0 > bytes)?.remove().1)
+    pub(crate) fn push_weighted(&mut self, bytes: usize, weight: usize, item: T) {
+        self.pushed = self.pushed.wrapping_add(1);
+        self.items.insert((class(weight), self.pushed), (bytes, item));
+    }
+
+    /// Removes one of the heaviest items, if it is in a class above that of `weight`.
+    pub(crate) fn pop_heavier_than(&mut self, weight: usize) -> Option<T> {
+        Some(self.items.last_entry().filter(|heaviest| heaviest.key().0 > class(weight))?.remove().1)
     }
 
     /// Removes the items that fit into one message, and returns them in the order of their arrival. The first one always fits.
@@ -48,6 +52,10 @@ impl<T> Queue<T> {
     }
 }
 
+fn class(weight: usize) -> usize {
+    weight.max(LIGHT).checked_next_power_of_two().unwrap_or(usize::MAX)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -58,7 +66,7 @@ mod tests {
         [90_000, 5_000, 300, 200, 60_000, 100].into_iter().for_each(|bytes| queue.push(bytes, bytes));
         assert_eq!(queue.take(usize::MAX, 1), [300]);
         assert_eq!(queue.take(10_000, 9), [5_000, 200, 100]);
-        assert_eq!([90_000, 80_000].map(|bytes| queue.pop_longer_than(bytes)), [None, Some(90_000)]);
+        assert_eq!([80_000, 60_000].map(|bytes| queue.pop_heavier_than(bytes)), [None, Some(90_000)]);
         assert_eq!((queue.take(1, 9), queue.is_empty()), (vec![60_000], true));
     }
 }

@@ -39,7 +39,7 @@ impl Outage {
     }
 }
 
-/// The events of a subscription until it ends for whatever reason. The caller then sends a plain request, which reports the cause.
+/// Subscribes to a topic and yields its events. A failure just ends them, because the caller then sends a plain request, which reports it.
 fn events(session: &Session, topic: &Value) -> impl Iterator<Item = AnswerEvent> + use<> {
     let mut events = session.remote.connection().and_then(|connection| block_on(connection.subscribe(topic))).ok();
     std::iter::from_fn(move || serde_json::from_value(block_on(events.as_mut()?.next())?.ok()?).ok())

@@ -7,7 +7,6 @@ use crate::support::net::{Caller, Endpoint, LONG, LONG_MS, Person, Rng, cbor, ev
 use crate::support::socket::Socket;
 use serde_json::json;
 use smt_api::error::ErrorKind;
-use smt_api::memory::CALL_BYTES;
 use smt_api::methods::CallFaucet;
 use smt_api::schema::{Faucet, WILLS_MAX, WaitFor};
 use smt_api::wire::Decimal;
@@ -77,16 +76,16 @@ fn a_stranger_who_fills_his_share_freezes_no_watch_and_holds_up_no_will_of_other
     writer.call(&net.endpoints[0], "put", &json!(["colour", "red"]));
     assert!(honest.within(Duration::from_secs(20)).is_some_and(|news| news["params"]["closed"].is_null()));
 
-    // His wills count against the same share, and so are refused as well.
-    let held = || net.endpoints.iter().map(|replica| metric(replica, "smt_forwarded_held_bytes")).sum::<f64>();
-    let (before, mut leaving) = (held(), Socket::through_proxy(url, STRANGER));
+    // His wills count against the same share, and so are refused as well. A connection counts as open until its wills have ended.
+    let (before, mut leaving) = (metric(&following, "smt_rpc_connections"), Socket::through_proxy(url, STRANGER));
     for lane in 0..WILLS_MAX as u64 {
         leaving.send(lane, "smt_setWill", json!({ "name": lane.to_string(), "operation": stuck(10_000 + lane) }));
         assert!(leaving.next()["error"].is_null());
     }
     drop(leaving);
-    std::thread::sleep(Duration::from_secs(1));
-    assert!(held() < before + (WILLS_MAX * CALL_BYTES) as f64, "{} after {before}", held());
+    eventually("the wills are refused", Duration::from_secs(10), || {
+        Some(()).filter(|()| metric(&following, "smt_rpc_connections") <= before).ok_or("they still wait")
+    });
 }
 
 #[test]
@@ -157,6 +156,12 @@ fn with_one_replica_hung_no_forwarded_payment_takes_over_a_second_and_the_faucet
     }
     println!("the first payments took {:?}, and the longest {:?}", &times[..4], times.iter().max());
     assert!(times.iter().all(|time| *time < Duration::from_secs(1)), "{times:?}");
+
+    // The follower soon asks the other replicas for its cuts, long before lost pings end the connection.
+    let epoch = net.at(node(shards[0], 1)).info().unwrap().epoch.0;
+    eventually("the follower follows again", Duration::from_secs(15), || {
+        Some(()).filter(|()| following.info().unwrap().epoch.0 > epoch + 5).ok_or("it is behind")
+    });
 
     let payee = Person::in_shard(&mut Rng(3), shards[0]);
     let wish = Faucet { address: payee.text(), amount: Some(Decimal(7)), wait: None, timeout_ms: None };

@@ -11,7 +11,8 @@ fn ask_only(seed: u8) -> SwarmConfig {
 /// The next request of such a peer; other events are dropped.
 async fn next_request(node: &mut Node) -> (PeerId, Bytes, ReplySlot) {
     loop {
-        if let SwarmEvent::OtherRequest { from, body, reply } = node.events.recv().await.unwrap() {
+        if let SwarmEvent::OtherRequest { from, origin, body, reply } = node.events.recv().await.unwrap() {
+            assert_eq!(origin, Some([127, 0, 0, 1].into()));
             return (from, body, reply);
         }
     }

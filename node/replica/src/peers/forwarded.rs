@@ -61,6 +61,9 @@ pub struct Call {
     pub params: Vec<u8>,
     /// The time that is left until the client's deadline.
     pub timeout_ms: u32,
+    /// How much its client has under way at this replica, counted in short calls. It tells the replica whose answers to drop first, without
+    /// telling it who the client is.
+    pub load: u32,
     /// The key that has logged in at the calling node. That is the node's word, but any node that may call could also fetch the whole state.
     pub viewer: Option<Address>,
 }

@@ -14,7 +14,7 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use ipnet::IpNet;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::memory::{Charge, Memory, Share};
+use smt_api::memory::{CALL_BYTES, Charge, Memory, Share};
 use smt_gossip::{OTHER_REQUEST_BYTES_MAX, PeerId, SwarmHandle};
 use smt_replica::ReplicaHandle;
 use smt_replica::peers::forwarded::{self, Answer, CALLS_MAX, Call};
@@ -114,9 +114,10 @@ impl Link {
             let text = format!("the parameters have {} bytes, which is too long to be forwarded", params.len());
             return Err(RpcError::new(ErrorKind::BodyTooLarge, text));
         }
-        let call = Call { id: 0, method: method.to_owned(), params, timeout_ms: 0, viewer: context::viewer() };
         let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
         let share = payer.client().map_or_else(|| self.own.clone(), |client| client.memory.within(&self.window));
+        let load = u32::try_from(share.held().div_ceil(CALL_BYTES).saturating_add(1)).unwrap_or(u32::MAX);
+        let call = Call { id: 0, method: method.to_owned(), params, timeout_ms: 0, load, viewer: context::viewer() };
         let pending = Pending {
             reply,
             deadline,

@@ -4,9 +4,10 @@
 //! a thousand payments would receive its peers' messages seconds late. Then nothing would be certified, and the
 //! overload would never end.
 
+use crate::lock;
 use smt_base::process::{half_of_cores, lower_priority};
 use std::io;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 use tokio::runtime::{Builder, Handle, Runtime};
 
@@ -24,7 +25,7 @@ static RUNTIME: Mutex<Option<Runtime>> = Mutex::new(None);
 /// # Errors
 /// The threads cannot be started.
 pub(crate) fn handle() -> io::Result<Handle> {
-    let mut runtime = RUNTIME.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut runtime = lock(&RUNTIME);
     if let Some(runtime) = &*runtime {
         return Ok(runtime.handle().clone());
     }
@@ -41,7 +42,7 @@ pub(crate) fn handle() -> io::Result<Handle> {
 
 /// Ends the threads, before the process ends. Otherwise RocksDB may be taken apart while a subscription reads from it.
 pub fn end() {
-    if let Some(runtime) = RUNTIME.lock().unwrap_or_else(PoisonError::into_inner).take() {
+    if let Some(runtime) = lock(&RUNTIME).take() {
         runtime.shutdown_timeout(LAST_READS);
     }
 }

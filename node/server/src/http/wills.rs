@@ -1,5 +1,6 @@
 //! Wills: signed operations that the node submits when their connection ends. The term is MQTT's.
 
+use crate::lock;
 use smt_api::backend::Realm;
 use smt_api::convert::signed_operation;
 use smt_api::error::{ErrorKind, RpcError};
@@ -8,7 +9,7 @@ use smt_api::schema::{WILL_BYTES_MAX, WILLS_MAX, Will, WillCount};
 use smt_api::wire::HexBytes;
 use smt_types::SignedOperation;
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 /// The memory of a will beside its operation, about.
 const ENTRY_BYTES: usize = 256;
@@ -20,7 +21,7 @@ pub(crate) struct Wills(Mutex<BTreeMap<String, (HexBytes, Charge)>>);
 impl Wills {
     /// Deposits, replaces or withdraws a will. After an error, the old one stays.
     pub(super) fn set(&self, will: Will, realm: &Realm, memory: &Share) -> Result<WillCount, RpcError> {
-        let mut wills = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut wills = lock(&self.0);
         if let Some(operation) = will.operation {
             if wills.len() >= WILLS_MAX && !wills.contains_key(&will.name) {
                 let text = format!("this connection already has {WILLS_MAX} wills, the maximum");
@@ -37,7 +38,7 @@ impl Wills {
 
     /// Removes all of them.
     pub(super) fn take(&self) -> Vec<(HexBytes, Charge)> {
-        std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner)).into_values().collect()
+        std::mem::take(&mut *lock(&self.0)).into_values().collect()
     }
 }
 

@@ -52,7 +52,8 @@ impl Log {
         self.operation_record(ordinal, item, entry.signed.header.dense.time_us, epoch)
     }
 
-    /// Up to `limit` operations of an object, from an ordinal on and up to the entry `last`. `None` if an entry is not here.
+    /// Reads at most `limit` operations of an object from the log, between the ordinal `from` and the position `last`. Returns `None` if this
+    /// node lacks one of those entries.
     pub(super) fn page(&self, object: Address, from: u64, last: u64, limit: usize) -> Option<schema::Operations> {
         let (mut operations, mut next, mut bytes, mut scanned) = (Vec::new(), from, 0usize, 0u64);
         for position in position_of(from).0..=last {

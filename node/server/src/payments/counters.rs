@@ -1,9 +1,10 @@
 //! Counts submitted payments and their refusals, for load tests and monitoring.
 
+use crate::lock;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::Submitted;
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 /// The result of one payment.
 pub(crate) type Outcome = Result<Submitted, RpcError>;
@@ -31,14 +32,14 @@ impl Tally {
 
     /// Number of payments received, and of those refused by kind of error.
     pub(crate) fn read(&self) -> (u64, BTreeMap<ErrorKind, u64>) {
-        let totals = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let totals = lock(&self.0);
         (totals.received, totals.refused.clone())
     }
 
     /// Adds the payments of a call and the reasons of refusals.
     fn add(&self, received: usize, refused: impl Iterator<Item = ErrorKind>) {
         // The totals are valid even after a panic.
-        let mut totals = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut totals = lock(&self.0);
         totals.received = totals.received.saturating_add(u64::try_from(received).unwrap_or(u64::MAX));
         for kind in refused {
             let count = totals.refused.entry(kind).or_default();

@@ -73,8 +73,8 @@ impl Gateway {
         }
     }
 
-    /// Submits payments of this shard in order, and waits for a stage on the payer's side until the deadline. The caller handles
-    /// `credited`.
+    /// Submits payments whose payers live in this shard, in the given order, and waits until they reach `wait` or the deadline comes. This
+    /// shard cannot see the stage `credited`, so the caller asks the payees' shards for it.
     pub(super) async fn submit(&self, payments: Vec<Submission>, wait: WaitFor) -> Vec<Outcome> {
         let named: Vec<(PaymentId, Slot)> = payments.iter().map(|p| (p.id(), p.slot())).collect();
         let wanted = if wait == WaitFor::Credited { Stage::Snapshotted } else { stage_of(wait) };

@@ -1,7 +1,7 @@
 //! Runs the calls that other nodes have forwarded. [`forwarded`] describes the protocol.
 //!
 //! Each node has one task here, like a client's WebSocket, so a node with many calls gets no more turns than one with few. The calls and
-//! their answers are charged to the node, which shares that memory out among its clients.
+//! their answers are charged to the node, and those of guests to their address. The node shares that memory out among its clients.
 
 use crate::clients::{Payer, Stopwatch};
 use crate::context::{Context, after};
@@ -26,8 +26,11 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// The memory for the calls of all replicas, and again for those of all other nodes. One node gets a tenth of it for its calls.
-const MEMORY_BYTES: usize = 256 << 20;
+/// The memory for the calls of all replicas, and again for those of all guests. One node gets a tenth of it.
+const CALLS_BYTES: usize = 256 << 20;
+
+/// The same for answers. They have an account of their own, so that long ones cannot keep calls out.
+const ANSWERS_BYTES: usize = 128 << 20;
 
 /// Most requests of a node that its task has not taken yet. An honest node has two under way.
 const REQUESTS_MAX: usize = 4;
@@ -50,24 +53,26 @@ const TURN_ANSWERS: usize = 64;
 /// A node, and whether it calls as a guest.
 type Caller = (PeerId, bool);
 
-type Requests = mpsc::Receiver<(Vec<Call>, ReplySlot)>;
+/// New calls, and the slot for a response.
+type Request = (Vec<Call>, ReplySlot);
 
 /// The mailboxes of all nodes.
 pub(super) struct Mailboxes {
     router: Arc<Router>,
-    open: Mutex<HashMap<Caller, mpsc::Sender<(Vec<Call>, ReplySlot)>>>,
-    for_replicas: Arc<Memory>,
-    for_guests: Arc<Memory>,
+    open: Mutex<HashMap<Caller, mpsc::Sender<Request>>>,
+    /// The memory for calls and the memory for answers.
+    for_replicas: [Arc<Memory>; 2],
+    for_guests: [Arc<Memory>; 2],
 }
 
 impl Mailboxes {
     pub(super) fn new(router: Arc<Router>) -> Mailboxes {
-        let [for_replicas, for_guests] = [(); 2].map(|()| Memory::new(MEMORY_BYTES, 0));
+        let [for_replicas, for_guests] = [(); 2].map(|()| [CALLS_BYTES, ANSWERS_BYTES].map(|max| Memory::new(max, 0)));
         Mailboxes { router, open: Mutex::default(), for_replicas, for_guests }
     }
 
     pub(super) fn held_bytes(&self) -> usize {
-        self.for_replicas.used().saturating_add(self.for_guests.used())
+        self.for_replicas.iter().chain(&self.for_guests).map(|memory| memory.used()).sum()
     }
 
     /// Passes the calls of a request to its sender's task, and starts that if there is none.
@@ -75,17 +80,25 @@ impl Mailboxes {
         let (caller, mut open) = ((request.from, request.is_guest), lock(&self.open));
         let mailbox = open.entry(caller).or_insert_with(|| {
             let (mailbox, requests) = mpsc::channel(REQUESTS_MAX);
-            self.router.node.handle.spawn(Box::pin(self.clone().serve(caller, requests)));
+            let memory = if request.is_guest { &self.for_guests } else { &self.for_replicas };
+            let shares = memory.each_ref().map(|memory| match request.origin {
+                Some(address) => Share::of(memory).for_address(address),
+                None => Share::of(memory),
+            });
+            self.router.node.handle.spawn(Box::pin(self.clone().serve(caller, shares, requests)));
             mailbox
         });
         drop(mailbox.try_send((calls, request.reply)));
     }
 
-    async fn serve(self: Arc<Self>, caller: Caller, mut requests: Requests) {
+    async fn serve(
+        self: Arc<Self>,
+        caller: Caller,
+        [for_calls, for_answers]: [Share; 2],
+        mut requests: mpsc::Receiver<Request>,
+    ) {
         let (_, is_guest) = caller;
-        let memory = if is_guest { &self.for_guests } else { &self.for_replicas };
-        // Answers have an account of their own, so that long ones cannot keep calls out.
-        let (for_calls, mut outbox) = (Share::of(memory), Outbox { answers: Queue::new(), memory: Share::of(memory) });
+        let mut outbox = Outbox { answers: Queue::new(), memory: for_answers };
         let (mut running, mut held, mut timer) = (FuturesUnordered::new(), None, pin!(tokio::time::sleep(IDLE)));
         loop {
             tokio::select! {
@@ -95,15 +108,16 @@ impl Mailboxes {
                     }
                     timer.as_mut().reset(after(HOLD));
                     for call in calls {
+                        let load = call.load;
                         match for_calls.take(call.held_bytes()) {
-                            Ok(charge) => running.push(self.run(call, is_guest).map(|answer| (answer, charge))),
+                            Ok(charge) => running.push(self.run(call, is_guest).map(move |answer| (answer, load, charge))),
                             Err(error) => outbox.fail(call.id, &error),
                         }
                     }
                 }
                 Some(first) = running.next() => {
                     let ready = std::iter::from_fn(|| running.next().now_or_never()?).take(TURN_ANSWERS);
-                    [first].into_iter().chain(ready).for_each(|(answer, charge)| outbox.push(answer, charge));
+                    [first].into_iter().chain(ready).for_each(|(answer, load, charge)| outbox.push(answer, load, charge));
                 }
                 () = &mut timer => {
                     // Requests are delivered under the same lock, so none is lost.
@@ -154,20 +168,22 @@ struct Outbox {
 }
 
 impl Outbox {
-    /// Adds an answer. The `charge` of its call covers a short one. If there is no memory for a long one, the longest are dropped.
-    fn push(&mut self, answer: Answer, charge: Charge) {
+    /// Adds an answer. The `charge` of its call covers a short one. A long one is weighed by its client's `load`, and the heaviest are
+    /// dropped if memory runs out. So a client that asks for many long answers at once loses its own.
+    fn push(&mut self, answer: Answer, load: u32, charge: Charge) {
         let bytes = answer.outcome.len();
         if bytes <= CALL_BYTES {
             return self.answers.push(bytes, (answer, Some(charge)));
         }
+        let weight = bytes.saturating_mul(load.max(1) as usize);
         // The call has had its effect, so the error must not be `overloaded`.
         let dropped = RpcError::new(ErrorKind::Timeout, "the answer was dropped, because too many long ones wait");
         loop {
             if let Ok(charge) = self.memory.take(bytes) {
-                return self.answers.push(bytes, (answer, Some(charge)));
+                return self.answers.push_weighted(bytes, weight, (answer, Some(charge)));
             }
-            match self.answers.pop_longer_than(bytes) {
-                Some((longer, _)) => self.fail(longer.id, &dropped),
+            match self.answers.pop_heavier_than(weight) {
+                Some((heavier, _)) => self.fail(heavier.id, &dropped),
                 None => return self.fail(answer.id, &dropped),
             }
         }
@@ -185,5 +201,26 @@ impl Outbox {
         if let Err(error) = reply.send(answers.to_bytes().into()) {
             tracing::debug!(%error, "cannot send an answer");
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_client_with_many_long_answers_loses_its_own_and_delays_no_longer_one_of_another() {
+        let memory = Memory::new(ANSWERS_BYTES, 0);
+        let mut outbox = Outbox { answers: Queue::new(), memory: Share::of(&memory) };
+        let mut push = |id: u32, load, bytes| {
+            let answer = Answer { id: id.into(), outcome: vec![b' '; bytes], is_behind: false, spent_us: 0 };
+            outbox.push(answer, load, Share::of(&memory).take(CALL_BYTES).unwrap());
+        };
+        (1..=200).for_each(|id| push(id, id, 256 << 10));
+        push(0, 1, 1 << 20);
+        (201..=400).for_each(|id| push(id, id, 256 << 10));
+        let first = outbox.answers.take(3 << 20, usize::MAX);
+        let kept = first.iter().map(|(answer, _)| answer).filter(|answer| answer.error().is_none());
+        assert!(kept.map(|answer| answer.id).any(|id| id == 0) && first.len() > 300);
     }
 }
