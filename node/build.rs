@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 /// Folders in `sdk/examples`.
-const TEMPLATES: [&str; 10] =
-    ["arena", "cards", "chat", "counter", "escrow", "queue", "sensors", "todo", "tournament", "vote"];
+const TEMPLATES: [&str; 11] =
+    ["arena", "cards", "chat", "counter", "escrow", "passkey", "queue", "sensors", "todo", "tournament", "vote"];
 
 /// Without `zkey`: users of the template `vote` make their own proving key.
 const EXTENSIONS: [&str; 14] =

@@ -16,6 +16,7 @@
 //! | | `journal` | what recent entries have changed, and what a getter has read |
 //! | one call | `bill`, `call` | what the fuel was spent on; context, fuel, reads and writes |
 //! | | `outbound` | payments, messages, nested and scheduled calls |
+//! | | `crypto` | SHA-256, and the verification of signatures |
 //! | | `proofs` | Poseidon, and the verification of Groth16 proofs |
 //! | | `charges`, `deposits` | who pays for a row, and whether a call fits; buying and releasing storage |
 //! | | `removal`, `creation` | how an object ends; how it begins |
@@ -45,6 +46,7 @@ mod built_in;
 mod call;
 mod charges;
 mod creation;
+mod crypto;
 mod cuts;
 mod data_type;
 mod defect;

@@ -112,6 +112,8 @@ pub enum Template {
     Sensors,
     /// Anonymous polls with zero-knowledge proofs
     Vote,
+    /// Accounts that users sign in to with a passkey
+    Passkey,
 }
 
 /// Flags of `object dev`.

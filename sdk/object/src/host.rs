@@ -11,6 +11,8 @@ mod module;
 pub use module::*;
 
 #[cfg(not(target_arch = "wasm32"))]
+mod crypto;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod limits;
 #[cfg(not(target_arch = "wasm32"))]
 pub(crate) mod machine;
@@ -20,6 +22,8 @@ mod proofs;
 pub(crate) mod shard;
 #[cfg(not(target_arch = "wasm32"))]
 mod stand_in;
+#[cfg(not(target_arch = "wasm32"))]
+pub use crypto::*;
 #[cfg(not(target_arch = "wasm32"))]
 pub use proofs::*;
 #[cfg(not(target_arch = "wasm32"))]

@@ -36,6 +36,7 @@
 //! | [`reach`] | payments, calls of other objects, messages, scheduled calls, new objects |
 //! | [`presence`] | who is online |
 //! | [`random`](mod@random) | random numbers, and who can predict them |
+//! | [`crypto`] | SHA-256, and Ed25519 and P-256 signatures |
 //! | [`zk`] | zero-knowledge proofs and the Poseidon hash |
 //! | [`call`](mod@call) | what a method can return; [`Refusal`] |
 //! | [`description`] | the description of a program, from which clients are generated |
@@ -50,6 +51,7 @@ mod allocator;
 pub mod call;
 pub mod cbor;
 pub mod context;
+pub mod crypto;
 pub mod data;
 pub mod description;
 #[doc(hidden)]
@@ -67,6 +69,7 @@ pub mod zk;
 
 pub use call::{Refusal, Result};
 pub use context::{caller, emit, fuel_left, now, object, ordinal, owner, program, seed};
+pub use crypto::{ed25519_verify, p256_verify, sha256};
 pub use data::{Address, Bytes, Data, Malformed};
 pub use dispatch::Object;
 pub use presence::Presence;

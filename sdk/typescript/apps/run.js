@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import { buildSync } from "esbuild";
 import { binary, commandSync, env as inherited, start } from "../test/launcher.mjs";
 
-const ALL = ["arena", "chat", "queue", "cards", "vote"];
+const ALL = ["arena", "chat", "queue", "cards", "vote", "passkey"];
 const { values, positionals } = parseArgs({ options: { full: { type: "boolean" } }, allowPositionals: true });
 const names = positionals.length > 0 ? positionals : ALL;
 if (!binary || names.some((name) => !ALL.includes(name))) {

@@ -24,7 +24,7 @@ test("each template starts a whole application", { skip: skip || skipCompiler },
   const network = await dev();
   t.after(network.stop);
 
-  for (const template of ["chat", "arena", "queue", "cards"]) {
+  for (const template of ["chat", "arena", "queue", "cards", "passkey"]) {
     await t.test(template, { timeout: 200_000 }, async (t) => {
       const folder = `${root}/my-${template}`;
       await command("object", "new", folder, "--template", template);

@@ -28,6 +28,22 @@ const NEXT: &str = "(drop (call $next (i32.const 0) (i32.const 0) (i32.const 0) 
 const PREVIOUS: &str = "(drop (call $previous (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 0)))";
 const NO_UTF8: &str = "(memory.fill (i32.const 0) (i32.const 255) (i32.const 65536))";
 
+/// A key, a message and its signature in hexadecimal, from RFC 8032 (section 7.1, test 2) and RFC 6979 (A.2.5, with SHA-256).
+pub const ED25519: [&str; 3] = [
+    "3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c",
+    "72",
+    "92a009a9f0d4cab8720e820b5f642540a2b27b5416503f8fb3762223ebdb69da\
+     085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00",
+];
+/// See [`ED25519`].
+pub const P256: [&str; 3] = [
+    "0460fed4ba255a9d31c961eb74c6356d68c049b8923b61fa6ce669622e60f29fb6\
+     7903fe1008b8bc99a41ae9e95628bc64f2f1b20c2d7e9f5177a3c294d4462299",
+    "73616d706c65",
+    "efd48b2aacb6a8fd1140dd9cd45e81d69d2c877b56aaf991c34d0ea84eaf3716\
+     f7cb1c942d657c41d436c7a1b6e29f65f3e900dbb9aff4064dc4ab2f843acda8",
+];
+
 /// All of them.
 pub const COSTLY: &[Costly] = &[
     // Instructions.
@@ -235,6 +251,10 @@ pub const COSTLY: &[Costly] = &[
     ("tiny-arguments", || invoking("(i32.store (i32.const 64) (i32.const 0x00fd9981))", 32, 4, 64_772)),
     ("creations", || creating(false)),
     ("creations-with-init", || creating(true)),
+    ("short-sha256", || forever("(call $sha256 (i32.const 0) (i32.const 56) (i32.const 0))").module()),
+    ("long-sha256", || forever("(call $sha256 (i32.const 0) (i32.const 65536) (i32.const 0))").module()),
+    ("ed25519", || checking("ed25519_verify", ED25519)),
+    ("p256", || checking("p256_verify", P256)),
     ("narrow-hashes", || hashing(1)),
     ("wide-hashes", || hashing(12)),
     ("proofs", || verifying(1, Fr::from(2).pow([253]))),
@@ -324,6 +344,18 @@ fn creating(has_init: bool) -> Vec<u8> {
     let mut source = Source { more: data(64, &[0x81, 0x58, 32]), ..once(&while_fuel(500_000, create)) };
     source.methods.extend(has_init.then(|| (INIT, String::new())));
     source.module()
+}
+
+/// Keeps verifying a valid signature with this host function.
+fn checking(function: &str, signed: [&str; 3]) -> Vec<u8> {
+    let (mut arguments, mut more) = (String::new(), String::new());
+    for (text, at) in signed.into_iter().zip([0, 128, 256]) {
+        let bytes = hex::decode(text).expect("the vector is hexadecimal");
+        arguments += &format!("(i32.const {at}) (i32.const {})", bytes.len());
+        more += &data(at, &bytes);
+    }
+    let verify = format!("(if (i32.eqz (call ${function} {arguments})) (then unreachable))");
+    Source { more, ..once(&while_fuel(200_000, &verify)) }.module()
 }
 
 fn hashing(inputs: u32) -> Vec<u8> {

@@ -5,7 +5,7 @@ mod costly;
 pub mod floats;
 mod source;
 
-pub use costly::{COSTLY, Costly, described};
+pub use costly::{COSTLY, Costly, ED25519, P256, described};
 pub use source::{Source, data, while_fuel};
 
 /// In the programs below, the method that schedules [`WORK`] to repeat for ever.

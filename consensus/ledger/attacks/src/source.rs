@@ -33,6 +33,9 @@ const IMPORTS: &[(&str, &str)] = &[
     ("schedule", "(param i64 i64 i32 i32 i32) (result i64)"),
     ("destroy", ""),
     ("cancel", "(param i64)"),
+    ("sha256", "(param i32 i32 i32)"),
+    ("ed25519_verify", "(param i32 i32 i32 i32 i32 i32) (result i32)"),
+    ("p256_verify", "(param i32 i32 i32 i32 i32 i32) (result i32)"),
     ("poseidon", "(param i32 i32 i32)"),
     ("groth16_verify", "(param i32 i32 i32 i32 i32 i32) (result i32)"),
 ];

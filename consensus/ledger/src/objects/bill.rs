@@ -16,7 +16,7 @@ pub(super) enum Expense {
     Write,
     /// An event, a payment, a message, or a change of the schedule.
     Effect,
-    /// A Poseidon hash, or the verification of a proof.
+    /// A hash, or the verification of a signature or a proof.
     Proof,
     /// Any other host function, or the registry's own work.
     Host,
@@ -32,7 +32,11 @@ const WORDS: [[&str; 3]; 6] = [
         "events, payments, messages or schedules",
         "Send fewer of them, and schedule a call for the rest",
     ],
-    ["hash or proof", "hashes or proofs", "Hash less, verify fewer proofs, or give them fewer public inputs"],
+    [
+        "hash, signature or proof",
+        "hashes, signatures or proofs",
+        "Hash less, verify fewer signatures or proofs, or give proofs fewer public inputs",
+    ],
     ["other host call", "other host calls", "Move calls such as `now()` and `log!` out of loops"],
 ];
 

@@ -6,6 +6,7 @@
 use super::bill::Expense;
 use super::built_in::answer;
 use super::call::{Call, MAX_LOG_BYTES};
+use super::crypto::Scheme;
 use super::failure::{failure, refuse};
 use super::limiter::Limiter;
 use super::state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
@@ -113,6 +114,9 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         })?
         .func_wrap("smt", "undelivered", |mut caller: Caller<'_, Run>| with(&mut caller, Call::undelivered))?
         .func_wrap("smt", "destroy", |mut caller: Caller<'_, Run>| with(&mut caller, Call::destroy))?
+        .func_wrap("smt", "sha256", sha256)?
+        .func_wrap("smt", "ed25519_verify", verify_signature(Scheme::Ed25519))?
+        .func_wrap("smt", "p256_verify", verify_signature(Scheme::P256))?
         .func_wrap("smt", "poseidon", poseidon)?
         .func_wrap("smt", "groth16_verify", groth16_verify)?
         .func_wrap("smt", "invoke", invoke)?
@@ -160,6 +164,22 @@ fn schedule(
     let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
     let [time_us, every_us] = [time, every].map(|ms| ms.saturating_mul(1_000));
     with(&mut caller, |call| call.schedule(time_us, every_us, method, arguments))
+}
+
+fn sha256(mut caller: Caller<'_, Run>, at: u32, length: u32, to: u32) -> Result<(), Error> {
+    let bytes = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
+    let hash = with(&mut caller, |call| call.sha256(&bytes))?;
+    put(&mut caller, to, u32::MAX, Some(&hash)).map(|_| ())
+}
+
+/// A function that returns 1 for a valid signature of this scheme, and otherwise 0.
+fn verify_signature(scheme: Scheme) -> impl Fn(Caller<'_, Run>, u32, u32, u32, u32, u32, u32) -> Result<u32, Error> {
+    move |mut caller, key, key_length, message, message_length, signature, signature_length| {
+        let key = get(&caller, key, key_length, MAX_ARGUMENT_BYTES)?;
+        let message = get(&caller, message, message_length, MAX_ARGUMENT_BYTES)?;
+        let signature = get(&caller, signature, signature_length, MAX_ARGUMENT_BYTES)?;
+        with(&mut caller, |call| call.verify_signature(scheme, &key, &message, &signature)).map(u32::from)
+    }
 }
 
 fn poseidon(mut caller: Caller<'_, Run>, inputs: u32, count: u32, to: u32) -> Result<(), Error> {

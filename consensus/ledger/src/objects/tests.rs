@@ -3,6 +3,7 @@
 #![allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests")]
 
 mod budget;
+mod crypto;
 mod engine;
 mod fuel;
 mod lanes;

@@ -39,6 +39,14 @@ pub const CHANGE_FUEL: u64 = 400;
 pub const BYTE_FUEL: u64 = 2;
 /// Fuel of a byte that replicas store.
 pub const STORED_BYTE_FUEL: u64 = 10;
+/// Fuel of a SHA-256 hash.
+pub const SHA256_FUEL: u64 = 500;
+/// Fuel of verifying an Ed25519 signature.
+pub const ED25519_FUEL: u64 = 50_000;
+/// Fuel of verifying a P-256 signature.
+pub const P256_FUEL: u64 = 100_000;
+/// Fuel of hashing a byte for any of these three, on top of the fuel for moving it.
+pub const HASHED_BYTE_FUEL: u64 = 2;
 /// Fuel of a Poseidon hash, and of each of its inputs.
 pub const POSEIDON_FUEL: u64 = 6_000;
 /// Fuel of verifying a proof.

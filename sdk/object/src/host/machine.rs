@@ -249,3 +249,8 @@ impl Machine {
         self.undo.push(Box::new(move |shard| undo(shard.object(&address))));
     }
 }
+
+/// Ends the running call. Outside a call, where a test prepares its data, it panics.
+pub(super) fn fail(kind: &str, text: &str) -> ! {
+    if is_running() { end(kind, text) } else { panic!("{kind}: {text}") }
+}

@@ -41,6 +41,23 @@ mod smt {
         pub(super) fn schedule(time: u64, every: u64, method: u32, at: *const u8, len: usize) -> u64;
         pub(super) fn cancel(number: u64);
         pub(super) fn destroy();
+        pub(super) fn sha256(at: *const u8, len: usize, to: *mut [u8; 32]);
+        pub(super) fn ed25519_verify(
+            key: *const u8,
+            key_len: usize,
+            message: *const u8,
+            message_len: usize,
+            signature: *const u8,
+            signature_len: usize,
+        ) -> u32;
+        pub(super) fn p256_verify(
+            key: *const u8,
+            key_len: usize,
+            message: *const u8,
+            message_len: usize,
+            signature: *const u8,
+            signature_len: usize,
+        ) -> u32;
         pub(super) fn poseidon(inputs: *const [u8; 32], count: usize, to: *mut [u8; 32]);
         pub(super) fn groth16_verify(
             key: *const u8,
@@ -156,6 +173,23 @@ pub fn cancel(number: u64) {
 pub fn destroy() {
     unsafe { smt::destroy() }
 }
+
+pub fn sha256(bytes: &[u8]) -> [u8; 32] {
+    let mut hash = [0; 32];
+    unsafe { smt::sha256(bytes.as_ptr(), bytes.len(), &mut hash) };
+    hash
+}
+
+macro_rules! of_signature {
+    ($($name:ident)+) => { $(
+        pub fn $name(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
+            let (at, len) = (signature.as_ptr(), signature.len());
+            unsafe { smt::$name(key.as_ptr(), key.len(), message.as_ptr(), message.len(), at, len) == 1 }
+        }
+    )+ };
+}
+
+of_signature!(ed25519_verify p256_verify);
 
 pub fn poseidon(inputs: &[[u8; 32]]) -> [u8; 32] {
     let mut hash = [0; 32];

@@ -4,7 +4,7 @@
 mod permutation;
 
 use super::limits::*;
-use super::machine::{end, is_running, with};
+use super::machine::{fail, is_running, with};
 use crate::zk::elements::{Element, is_element};
 
 /// The Poseidon hash.
@@ -34,10 +34,6 @@ fn admit(inputs: &[Element], price: u64, other_bytes: usize) {
     if let Some(index) = inputs.iter().position(|input| !is_element(input)) {
         fail("bad_element", &format!("input {index} is not below the modulus of BN254"));
     }
-}
-
-fn fail(kind: &str, text: &str) -> ! {
-    if is_running() { end(kind, text) } else { panic!("{kind}: {text}") }
 }
 
 #[cfg(feature = "zk")]

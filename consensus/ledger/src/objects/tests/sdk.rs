@@ -1,7 +1,7 @@
 //! The SDK for programs against the ledger. The program is `sdk/fixtures/club`.
 
 use super::*;
-use crate::objects::{call, host, outbound, proofs, queue};
+use crate::objects::{call, crypto, host, outbound, proofs, queue};
 use club::Club;
 use smt_object::test::{Local, limits, user};
 use smt_types::operation::{MAX_ANSWER_BYTES, MAX_ARGUMENT_BYTES};
@@ -22,6 +22,10 @@ fn unit_tests_have_the_prices_and_limits_of_the_network() {
     assert_eq!(limits::STORED_BYTE_FUEL, call::STORED_BYTE_FUEL);
     assert_eq!(limits::SEND_FUEL, outbound::SEND_FUEL);
     assert_eq!(limits::CHANGE_FUEL, outbound::CHANGE_FUEL);
+    assert_eq!(limits::SHA256_FUEL, crypto::SHA256_FUEL);
+    assert_eq!(limits::ED25519_FUEL, crypto::ED25519_FUEL);
+    assert_eq!(limits::P256_FUEL, crypto::P256_FUEL);
+    assert_eq!(limits::HASHED_BYTE_FUEL, crypto::HASHED_BYTE_FUEL);
     assert_eq!(limits::POSEIDON_FUEL, proofs::POSEIDON_FUEL);
     assert_eq!(limits::PROOF_FUEL, proofs::PROOF_FUEL);
     assert_eq!(limits::INPUT_FUEL, proofs::INPUT_FUEL);

@@ -22,7 +22,7 @@ use verifier::Verifier;
 const TRAPDOOR: [u64; 4] = [2, 3, 5, 7];
 const FIRST_IC: u64 = 11;
 
-struct Program(Trial, Address);
+pub(super) struct Program(Trial, Address);
 
 impl Program {
     fn new(module: &[u8]) -> Program {
@@ -32,7 +32,7 @@ impl Program {
     }
 
     /// The answer, or the kind of the refusal.
-    fn call<A: Data>(&mut self, method: u32, arguments: impl Data) -> Result<A, String> {
+    pub(super) fn call<A: Data>(&mut self, method: u32, arguments: impl Data) -> Result<A, String> {
         let real = self.0.call(self.1, method, &arguments.to_bytes()).0.map_err(|failure| match failure.cause {
             Cause::OutOfFuel => "out_of_fuel".into(),
             _ => failure.kind,
@@ -51,7 +51,7 @@ impl Program {
     }
 }
 
-fn program() -> Program {
+pub(super) fn program() -> Program {
     Program::new(&module("verifier"))
 }
 
@@ -177,8 +177,8 @@ fn an_input_of_zero_cannot_be_written_as_the_modulus_or_left_out() {
 
 /// A refusal would be quick, and the measurement of these programs would mean nothing.
 #[test]
-fn the_costly_proofs_are_valid() {
-    for name in ["proofs", "proofs-with-full-inputs", "proofs-with-many-inputs"] {
+fn the_costly_proofs_and_signatures_are_valid() {
+    for name in ["proofs", "proofs-with-full-inputs", "proofs-with-many-inputs", "ed25519", "p256"] {
         let (_, module) = COSTLY.iter().find(|(other, _)| *other == name).unwrap();
         let Program(mut trial, object) = Program::new(&module());
         let (outcome, fuel) = trial.call(object, WORK, &[]);

@@ -1,0 +1,57 @@
+//! SHA-256 and the verification of signatures, for programs. Each takes its fuel before it works, whether the input is valid or not.
+
+// The SDK is copied into developers' projects, so the file that both need lies there. A change of it changes the network's rules.
+#[path = "../../../../sdk/object/src/crypto/algorithms.rs"]
+mod algorithms;
+
+use super::bill::Expense;
+use super::call::Call;
+use smt_types::operation::Failure;
+
+/// Fuel of a SHA-256 hash, and of verifying an Ed25519 and a P-256 signature.
+pub(super) const SHA256_FUEL: u64 = 500;
+pub(super) const ED25519_FUEL: u64 = 50_000;
+pub(super) const P256_FUEL: u64 = 100_000;
+
+/// Fuel of hashing a byte, on top of the fuel for moving it.
+pub(super) const HASHED_BYTE_FUEL: u64 = 2;
+
+/// A signature scheme.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Scheme {
+    Ed25519,
+    P256,
+}
+
+impl Call {
+    pub(super) fn sha256(&mut self, bytes: &[u8]) -> Result<[u8; 32], Failure> {
+        self.pay_for_hashing(SHA256_FUEL, &[bytes])?;
+        Ok(algorithms::sha256(bytes))
+    }
+
+    /// Whether a signature is valid. A malformed key or signature is not.
+    pub(super) fn verify_signature(
+        &mut self,
+        scheme: Scheme,
+        key: &[u8],
+        message: &[u8],
+        signature: &[u8],
+    ) -> Result<bool, Failure> {
+        let inputs = [key, message, signature];
+        match scheme {
+            Scheme::Ed25519 => {
+                self.pay_for_hashing(ED25519_FUEL, &inputs)?;
+                Ok(algorithms::ed25519_verify(key, message, signature))
+            }
+            Scheme::P256 => {
+                self.pay_for_hashing(P256_FUEL, &inputs)?;
+                Ok(algorithms::p256_verify(key, message, signature))
+            }
+        }
+    }
+
+    fn pay_for_hashing(&mut self, price: u64, inputs: &[&[u8]]) -> Result<(), Failure> {
+        let bytes: usize = inputs.iter().map(|input| input.len()).sum();
+        self.spend(Expense::Proof, price.saturating_add(HASHED_BYTE_FUEL.saturating_mul(bytes as u64)), bytes)
+    }
+}

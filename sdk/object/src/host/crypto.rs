@@ -1,0 +1,50 @@
+//! The host functions for hashes and signatures in a unit test. They also work outside a call, so that a test can prepare its data.
+
+use super::limits::*;
+use super::machine::{fail, is_running, with};
+#[cfg(feature = "crypto")]
+use crate::crypto::algorithms;
+
+/// The SHA-256 hash.
+pub fn sha256(bytes: &[u8]) -> [u8; 32] {
+    admit(SHA256_FUEL + 32 * BYTE_FUEL, &[bytes]);
+    algorithms::sha256(bytes)
+}
+
+/// Whether the Ed25519 signature is valid.
+pub fn ed25519_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
+    admit(ED25519_FUEL, &[key, message, signature]);
+    algorithms::ed25519_verify(key, message, signature)
+}
+
+/// Whether the ECDSA signature over P-256 is valid.
+pub fn p256_verify(key: &[u8], message: &[u8], signature: &[u8]) -> bool {
+    admit(P256_FUEL, &[key, message, signature]);
+    algorithms::p256_verify(key, message, signature)
+}
+
+/// Checks the lengths of the inputs, and pays for them and for the work.
+fn admit(price: u64, inputs: &[&[u8]]) {
+    if let Some(long) = inputs.iter().find(|input| input.len() > ARGUMENT_BYTES_MAX) {
+        fail("too_long", &format!("{} bytes where at most {ARGUMENT_BYTES_MAX} are allowed", long.len()));
+    }
+    let bytes: usize = inputs.iter().map(|input| input.len()).sum();
+    if is_running() {
+        with(|machine| machine.pay(price + HASHED_BYTE_FUEL * bytes as u64, bytes));
+    }
+}
+
+#[cfg(not(feature = "crypto"))]
+mod algorithms {
+    const ADVICE: &str = r#"to hash and verify in tests, add `features = ["crypto"]` to smt-object in Cargo.toml"#;
+
+    pub(super) fn sha256(_: &[u8]) -> [u8; 32] {
+        panic!("{ADVICE}")
+    }
+
+    pub(super) fn ed25519_verify(_: &[u8], _: &[u8], _: &[u8]) -> bool {
+        panic!("{ADVICE}")
+    }
+
+    pub(super) use ed25519_verify as p256_verify;
+}
