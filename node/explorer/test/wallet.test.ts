@@ -43,6 +43,18 @@ test("a payment that a reload has interrupted is finished and shown, and the nex
   }, (message) => (hasReceipts ? message : message.replace(/"receipt":"\w+"/, '"receipt":"00"')));
 });
 
+test("a development network says only once that nothing is pinned, and its lists name the payee", options, () =>
+  open(url(), async (tab) => {
+    await openWallet(tab);
+    await pay(tab);
+    await says(tab, "−250");
+    await tab.goto(`${url()}/#/`);
+    await tab.click(`#newest-payments tr:has([href$="${payee}"]) a >> nth=0`);
+    await tab.waitForSelector(".mark:text-is('checked')");
+    assert.deepEqual((await tab.innerText("body")).match(/pinned|pin the genesis/gi), ["pinned"]);
+    assert.equal(await tab.locator(".good").count(), 0);
+  }));
+
 test("a foreign genesis raises an alarm, and so does a report that contradicts the receipt", options, async () => {
   let lie = (message: string) => message;
   await open(url(), async (tab) => {

@@ -134,6 +134,43 @@ describe("the workbench in the explorer", { skip: skipBrowser || skip || skipCom
       await shows(tab, "answer-steps", "[Pass, Move(1, -2), Paint(Red)]");
     }));
 
+  test("a file is an argument, and bytes that are a small picture appear as one", () =>
+    open(url, async (tab) => {
+      const draw = async (type: string, width: number, height: number, quality: number, isOpaque = true) => {
+        const drawn = await tab.evaluate(({ type, width, height, quality, isOpaque }) => {
+          const canvas = Object.assign(document.createElement("canvas"), { width, height });
+          const pen = canvas.getContext("2d", { alpha: !isOpaque })!;
+          pen.fillStyle = "teal";
+          pen.fillRect(width / 4, height / 4, width / 2, height / 2);
+          return canvas.toDataURL(type, quality);
+        }, { type, width, height, quality, isOpaque });
+        return Buffer.from(drawn.split(",")[1]!, "base64");
+      };
+      const choose = (buffer: Buffer) => tab.setInputFiles("#input-mix-mixture-blobs-first--file", { name: "file", mimeType: "text/plain", buffer });
+      const send = async (buffer: Buffer) => {
+        await choose(buffer);
+        await tab.waitForFunction((hex) => document.querySelector<HTMLInputElement>("#input-mix-mixture-blobs-first")!.value === hex, buffer.toString("hex"));
+        await call(tab, "mix", { "mixture-letter": "a", "mixture-blobs-second": "00ff" });
+      };
+      const formats = [["PNG", 1, true], ["JPEG", 0.8, true], ["WebP", 0.8, true], ["WebP", 1, true], ["WebP", 0.8, false]] as const;
+      for (const [place, [format, quality, isOpaque]] of formats.entries()) {
+        await send(await draw(`image/${format.toLowerCase()}`, 300 + place, 200, quality, isOpaque));
+        await shows(tab, "answer-mix", `${format}, ${300 + place}\u00a0×\u00a0200`);
+        await tab.waitForFunction((width) => document.querySelector<HTMLImageElement>("#answer-mix img")!.naturalWidth === width, 300 + place);
+      }
+      await press(tab, "answer-mix", "show bytes");
+      await shows(tab, "answer-mix", "0x52494646");
+
+      for (const other of [await draw("image/webp", 2049, 2048, 1), Buffer.from('<svg xmlns="http://www.w3.org/2000/svg"/>'), Buffer.from([0xff, 0xd8, 0xff])]) {
+        await tab.reload();
+        await send(other);
+        await shows(tab, "answer-mix", `0x${other.toString("hex").slice(0, 40)}`);
+        assert.equal(await tab.locator("#answer-mix img").count(), 0);
+      }
+      await choose(Buffer.alloc(70_000));
+      await shows(tab, "call-mix", "a call takes at most");
+    }));
+
   test("a guest pays the object, and getters follow their arguments and their caller", () =>
     open(url, async (tab) => {
       await call(tab, "paid", { memo: "order 7" });

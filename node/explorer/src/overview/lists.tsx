@@ -33,7 +33,7 @@ function List<Row>({ id, title, more, activity, brief, rows, columns, empty }: L
   return (
     <Card id={id} title={title} flush actions={<>{isPaused && <Badge>paused</Badge>}{brief && <a href={href(more)}>See more</a>}<Reported /></>}>
       {shown.current ? (
-        <div ref={frame}><Table label={title} rows={shown.current} columns={columns.filter(({ detail }) => !(brief && detail))} empty={empty} /></div>
+        <div ref={frame} class={brief ? "brief" : undefined}><Table label={title} rows={shown.current} columns={columns.filter(({ detail }) => !(brief && detail))} empty={empty} /></div>
       ) : <Trouble of={activity.error} what={title} />}
     </Card>
   );
@@ -42,9 +42,9 @@ function List<Row>({ id, title, more, activity, brief, rows, columns, empty }: L
 const PAYMENT_COLUMNS: ListProps<RecentPayment>["columns"] = [
   { name: "Payment", cell: ({ id }) => <Id of={id} to="payment" /> },
   { name: "From", cell: ({ payer }) => <Address of={payer} /> },
-  { name: "To", cell: ({ payee }) => <Address of={payee} />, detail: true },
+  { name: "To", cell: ({ payee }) => <Address of={payee} /> },
   { name: "Amount", cell: ({ amount }) => <Amount of={amount} />, align: "right" },
-  { name: "Final in", cell: ({ final_us }) => <Duration ms={Number(final_us) / 1000} />, align: "right" },
+  { name: "Final in", cell: ({ final_us }) => <Duration ms={Number(final_us) / 1000} />, align: "right", detail: true },
   { name: "When", cell: ({ time_us }) => <span class="quiet"><Ago us={time_us} /></span>, align: "right" },
 ];
 

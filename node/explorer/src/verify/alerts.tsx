@@ -9,8 +9,8 @@ import { isFalse, useGlobalProof, useNetwork } from "./verified.js";
 
 export function ProofChip() {
   const { reply: proof } = useGlobalProof();
-  if (proof) return <a href={href("proof")}><Mark of={proof} show={() => "Proof checked"} /></a>;
-  return pinned() ? null : <a class="mark info" href={href("proof")}>Pin the genesis</a>;
+  if (proof) return <a href={href("proof")}><Mark of={proof} show={() => (pinned() ? "Proof checked" : "Proof checked, not pinned")} /></a>;
+  return pinned() ? null : <a class="mark info" href={href("proof")}>Genesis not pinned</a>;
 }
 
 /** A lying node could call its network a development network, so this leaves the judgement to the user. */

@@ -15,6 +15,8 @@ const FORGEABLE = "The keys of a development network are public, so anybody coul
 function useLook({ doubt, network }: Verified<unknown>) {
   // A state becomes outdated without any new answer.
   useNow();
+  // Developers see a new genesis at each start, so for them only the header says that it is not pinned.
+  if (doubt === "unpinned" && network.kind === "development") return { word: "checked", tone: "info", icon: ShieldQuestionMark, why: "" };
   if (doubt) return { ...DOUBTS[doubt], icon: ShieldQuestionMark };
   return { word: "verified", tone: "good", icon: ShieldCheck, why: network.kind === "development" ? FORGEABLE : "" };
 }

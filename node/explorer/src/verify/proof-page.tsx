@@ -74,7 +74,7 @@ const Marks = () => (
       of={[
         ["verified, in green", "This browser has read the figure from bytes that it has checked against the pinned genesis."],
         ["reported", "It is the node's word. Lists, rates, times, operations and the answers of methods have no proofs."],
-        ["not pinned", "The check has passed, but against a genesis that the node has chosen."],
+        ["not pinned, or checked", "The check has passed, but against a genesis that the node has chosen."],
         ["outdated", "The signatures are valid, but the state is dated more than a minute before or after this computer's time."],
         ["old keys", "The signatures are valid, but their committee has been replaced since."],
       ]}

@@ -1,7 +1,9 @@
 // Inputs for a value of any type.
-import { Plus, X } from "lucide";
+import { bytesToHex } from "@noble/hashes/utils.js";
+import { Paperclip, Plus, X } from "lucide";
 import { type ComponentChildren } from "preact";
-import { Field, foreign, Icon } from "../ui.js";
+import { useRef } from "preact/hooks";
+import { Field, foreign, grouped, Icon, useAction } from "../ui.js";
 import { isNewtype, isNumber, type Named, payloadOf, shapeOf, type ShapeOf, type Type, typeName, type Variant } from "./description.js";
 import { blank, blankVariant, type Draft, structDraft, variantParts } from "./draft.js";
 
@@ -16,11 +18,15 @@ interface Binding {
 
 type Props = Binding & Named;
 
+/** All arguments of a call have at most 64 KiB. This leaves room for the file's own header in CBOR. */
+const FILE_BYTES_MAX = 65_532;
+
 export function Editor(props: Props) {
   const shape = shapeOf(props.type);
   switch (shape.is) {
     case "scalar":
       if (props.type === "unit") return null;
+      if (props.type === "bytes") return <BytesOrFile {...props} />;
       return props.type === "bool" ? <Check {...props} isSet={props.draft === true} set={props.change} /> : <Text {...props} />;
     case "option":
       return <Optional {...props} of={shape.of} />;
@@ -80,6 +86,26 @@ function Text({ id, name, type, draft, change, wrong }: Props) {
         : isNumber(type) ? <input {...shared} class="number" onFocus={selectZero} inputMode={String(type).startsWith("u") ? "numeric" : "text"} />
         : <textarea {...shared} rows={1} dir="auto" placeholder={isBytes ? "hex digits" : undefined} onKeyDown={submitOnEnter} />}
     </Field>
+  );
+}
+
+function BytesOrFile(props: Props) {
+  const [picker, { error, run }] = [useRef<HTMLInputElement>(null), useAction()];
+  const load = async () => {
+    const file = picker.current!.files![0];
+    // Otherwise the same file could not be chosen again.
+    picker.current!.value = "";
+    if (!file) return;
+    if (file.size > FILE_BYTES_MAX) throw new Error(`${file.name} has ${grouped(file.size)} bytes, but a call takes at most ${grouped(FILE_BYTES_MAX)}`);
+    props.change(bytesToHex(new Uint8Array(await file.arrayBuffer())));
+  };
+  return (
+    <div class="with-file">
+      <Text {...props} />
+      <button type="button" aria-label={`Choose a file for ${foreign(props.name)}`} onClick={() => picker.current!.click()}><Icon of={Paperclip} />File</button>
+      <input ref={picker} id={`${props.id}--file`} type="file" hidden onChange={() => run(load)} />
+      {error && <small class="trouble" role="alert">{error}</small>}
+    </div>
   );
 }
 

@@ -2,10 +2,13 @@
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { decode, formOf, type Plain } from "../../../../sdk/typescript/src/index.js";
 import { areUnnamed, type Named, type Scalar, shapeOf, type ShapeOf, type Type } from "./description.js";
+import { type Picture, pictureOf } from "./picture.js";
 
 export interface Token {
   kind: "sign" | "name" | "word" | "number" | "text" | "bytes" | "address";
   text: string;
+  /** For bytes that are a picture. */
+  picture?: Picture;
 }
 
 /** A value that has its type. Without one, it is shown as the CBOR that it is. */
@@ -150,7 +153,7 @@ function shortest(single: number): number {
 }
 
 function untyped(plain: Plain): Token {
-  if (plain instanceof Uint8Array) return { kind: "bytes", text: `0x${bytesToHex(plain)}` };
+  if (plain instanceof Uint8Array) return { kind: "bytes", text: `0x${bytesToHex(plain)}`, picture: pictureOf(plain) };
   if (typeof plain === "string") return { kind: "text", text: JSON.stringify(plain) };
   if (plain === null || typeof plain === "boolean") return { kind: "word", text: String(plain ?? "None") };
   return { kind: "number", text: String(plain) };

@@ -1,9 +1,10 @@
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { type Plain } from "../../../../sdk/typescript/src/index.js";
-import { Address, type Column, foreign, Table, useSlice } from "../ui.js";
+import { Address, type Column, foreign, size, Table, useSlice } from "../ui.js";
 import { useBench } from "./bench.js";
 import { fieldsOf, shapeOf, type Type } from "./description.js";
 import { partOf, textOf, type Token, tokens, type Typed } from "./notation.js";
+import { type Picture, urlOf } from "./picture.js";
 
 /** About so many characters of a value are shown until the user asks for all. */
 const SHORT = 200;
@@ -12,19 +13,20 @@ const LONG = 24;
 /** A wider struct is shown as one value. */
 const COLUMNS_MAX = 24;
 
-const widthOf = ({ kind, text }: Token) => (kind === "address" ? 16 : text.length);
+const widthOf = ({ kind, text, picture }: Token) => (picture ? SHORT / 4 : kind === "address" ? 16 : text.length);
 
-/** Cuts texts and bytes, but never a number or an address. */
+/** Cuts texts and bytes, but never a number, an address or a picture. */
 function shorten(all: Iterable<Token>): { shown: Token[]; isCut: boolean } {
   const shown = [];
   let left = SHORT;
-  for (const { kind, text } of all) {
+  for (const token of all) {
+    const { kind, text, picture } = token;
     if (left <= 0) return { shown, isCut: true };
-    if (text.length > left && kind !== "number" && kind !== "address") {
+    if (text.length > left && !picture && kind !== "number" && kind !== "address") {
       return { shown: [...shown, { kind, text: text.slice(0, left).replace(/\p{Cs}$/u, "") }], isCut: true };
     }
-    shown.push({ kind, text });
-    left -= widthOf({ kind, text });
+    shown.push(token);
+    left -= widthOf(token);
   }
   return { shown, isCut: false };
 }
@@ -39,6 +41,12 @@ function phrases(all: Token[]): Token[][] {
   return found;
 }
 
+/** The frame and the caption show that the picture is a value, however much it may look like a part of this page. */
+function Thumbnail({ of }: { of: Picture }) {
+  const caption = `${of.format}, ${of.width}\u00a0×\u00a0${of.height}, ${size(of.bytes.length)}`;
+  return <span class="picture"><img src={useMemo(() => urlOf(of), [of.bytes])} alt="A picture" /><small>{caption}</small></span>;
+}
+
 /** A value within a line. A text that stands alone has no quotes. */
 export function Value({ of }: { of: Typed }) {
   const { prefix } = useBench();
@@ -46,11 +54,15 @@ export function Value({ of }: { of: Typed }) {
   const prose = of.type === "string" && (of.plain as string).trim() !== "" ? (of.plain as string) : undefined;
   const { shown, isCut } = shorten(prose ? [{ kind: "text", text: prose }] : tokens(of, prefix));
   const isLong = shown.reduce((sum, token) => sum + widthOf(token), 0) > LONG;
-  const show = ({ kind, text }: Token) => (kind === "address" ? <Address of={text} /> : <bdi data-kind={kind}>{foreign(text)}</bdi>);
+  const hasPicture = shown.some(({ picture }) => picture);
+  const show = ({ kind, text, picture }: Token) =>
+    picture ? <Thumbnail of={picture} /> : kind === "address" ? <Address of={text} /> : <bdi data-kind={kind}>{foreign(text)}</bdi>;
   return (
     <span class={prose ? "foreign" : "value"} data-long={isLong || undefined}>
-      {isCut && isWhole ? <bdi>{foreign(prose ?? textOf(of, prefix))}</bdi> : phrases(shown).map((phrase) => <span class="phrase">{phrase.map(show)}</span>)}
-      {isCut && <button type="button" class="inline" onClick={() => setWhole(!isWhole)}>{isWhole ? "show less" : "… show all"}</button>}
+      {(isCut || hasPicture) && isWhole ? <bdi>{foreign(prose ?? textOf(of, prefix))}</bdi> : phrases(shown).map((phrase) => <span class="phrase">{phrase.map(show)}</span>)}
+      {(isCut || hasPicture) && (
+        <button type="button" class="inline" onClick={() => setWhole(!isWhole)}>{isWhole ? "show less" : isCut ? "… show all" : "show bytes"}</button>
+      )}
     </span>
   );
 }
