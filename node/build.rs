@@ -6,8 +6,22 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 /// Folders in `sdk/examples`.
-const TEMPLATES: [&str; 11] =
-    ["arena", "cards", "chat", "counter", "escrow", "passkey", "queue", "sensors", "todo", "tournament", "vote"];
+const TEMPLATES: [&str; 14] = [
+    "arena",
+    "cards",
+    "chat",
+    "counter",
+    "escrow",
+    "exchange",
+    "inscriptions",
+    "passkey",
+    "queue",
+    "sensors",
+    "todo",
+    "token",
+    "tournament",
+    "vote",
+];
 
 /// Without `zkey`: users of the template `vote` make their own proving key.
 const EXTENSIONS: [&str; 14] =

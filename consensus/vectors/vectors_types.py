@@ -49,8 +49,8 @@ DOMAINS = {
     "Evidence": "evidence",
     "Handshake": "handshake",
     "Operation": "operation",
-    "Outcome": "operation outcome",
-    "OperationKey": "operation key",
+    "Record": "history record",
+    "IdempotencyKey": "idempotency key",
     "EntryItem": "log item",
     "EntryHeader": "log entry",
     "LogVote": "log vote",
@@ -78,6 +78,8 @@ def context(text, date="2026-11-20"):
 def context_of(domain):
     if domain == "Login":
         return context(DOMAINS[domain], "2026-12-28")
+    if domain in ("Record", "IdempotencyKey"):
+        return context(DOMAINS[domain], "2026-12-30")
     return context(DOMAINS[domain], "2026-12-22") if domain in LATER else context(DOMAINS[domain])
 
 
@@ -655,18 +657,29 @@ def log_records(home, committee):
     name = digest("EntryHeader", header)
     vote = committee + u64(9) + u64(77) + name + u8(1) + u8(1)
     vote_digest = digest("LogVote", vote)
-    answer, refusal = b"\xf6", b"not_a_number"
     return {
         "operations": operations,
         "root": root.hex(),
         "digest": name.hex(),
         "entry": (header + ed_sign(signer, name) + many(items)).hex(),
         "vote": {"digest": vote_digest.hex(), "bytes": (vote + ed_sign(signer, vote_digest)).hex()},
-        "outcomes": [
-            digest("Outcome", u8(0) + many(map(u8, answer))).hex(),
-            digest("Outcome", u8(1) + u8(0) + many(map(u8, refusal))).hex(),
-        ],
+        "records": [digest("Record", record).hex() for record in history_records()],
     }
+
+
+def history_records():
+    """An object's call with money, the answer to it, its refusal, an operation with an event, and one that has failed."""
+    one, other, text = bytes([1]) * 16 + bytes([254]) * 16, bytes([2]) * 16 + bytes([253]) * 16, lambda data: many(map(u8, data))
+    message = digest("ObjectPayment", one + u64(5))
+    reply = other + u64(5) + digest("ObjectPayment", message) + one
+    operation = u8(1) + bytes([3]) * 32 + u64(77)
+    return [
+        u8(0) + one + u64(5) + message + other + u64(100) + u8(0) + text(b"\xff" + u32(2) + b"\x81\x07"),
+        u8(0) + reply + u64(0) + u8(1) + text(b"\xf6"),
+        u8(0) + reply + u64(100) + u8(2) + text(b"sold_out") + text(b"too late"),
+        operation + u8(1) + text(b"\xf6") + many([one + text(b"sold") + text(b"\x07")]),
+        operation + u8(0) + text(b"sold_out") + many([]),
+    ]
 
 
 def leaf(fields, flows):

@@ -13,6 +13,7 @@
 //! | `build`, `files` | compiles a program to a module; paths in written files |
 //! | `registry` | calls the registry; asks the user |
 //! | `purchase`, `storage` | buys storage; `show`, `fund`, `release` and `remove` |
+//! | `ownership`, `replies` | `hand-over`; failed replies and `retry` |
 //! | `publish` | uploads programs, creates and upgrades objects |
 //! | `pool` | creates and seals a shielded pool for the wallet |
 //! | `preview` | what an upgrade or a removal would delete |
@@ -30,12 +31,14 @@ mod files;
 mod look;
 mod new;
 mod operate;
+mod ownership;
 mod pool;
 mod preview;
 mod program;
 mod publish;
 mod purchase;
 mod registry;
+mod replies;
 mod session;
 mod storage;
 mod template;
@@ -82,8 +85,14 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         Action::Dev(flags) => dev::run(&flags, choice.remote(rpc.clone())?, &choice),
         Action::Build(flags) => compile(&flags),
         Action::DryRun => dry_run(),
-        Action::Publish(flags) => signed(&flags.signer, &|session, key| publish::run(session, key, &flags)),
-        Action::Create(flags) => signed(&flags.signer, &|session, key| publish::create(session, key, &flags)),
+        Action::Publish(flags) => {
+            let session = session()?.near(flags.near.as_deref())?;
+            publish::run(&session, &key(&session, &flags.signer)?, &flags)
+        }
+        Action::Create(flags) => {
+            let session = session()?.near(flags.near.as_deref())?;
+            publish::create(&session, &key(&session, &flags.signer)?, &flags)
+        }
         Action::Show(flags) => {
             let session = session()?;
             let existing_key = || -> Result<Signing, Failure> {
@@ -106,6 +115,8 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
         Action::Fund(flags) => signed(&flags.signer, &|session, key| storage::fund(session, key, &flags)),
         Action::Release(flags) => signed(&flags.signer, &|session, key| storage::release(session, key, &flags)),
         Action::Remove(flags) => signed(&flags.signer, &|session, key| storage::remove(session, key, &flags)),
+        Action::HandOver(flags) => signed(&flags.signer, &|session, key| ownership::hand_over(session, key, &flags)),
+        Action::Retry(flags) => signed(&flags.signer, &|session, key| replies::retry(session, key, &flags)),
         Action::Call(flags) => {
             let session = session()?;
             call::run(&session, &flags, || key(&session, &flags.signer))

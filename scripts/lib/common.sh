@@ -53,7 +53,7 @@ need_programs() {
   need wasm
   [[ -x "${bin:-}/smt-node" ]] || build --bin smt-node
   mkdir -p "$out/programs"
-  for name in examples/{counter,escrow,tournament} fixtures/{chat,chat2,club,jobs,jobs2,scores,sampler,trader,verifier}; do
+  for name in examples/{counter,escrow,exchange,inscriptions,token,tournament} fixtures/{chat,chat2,club,jobs,jobs2,scores,sampler,trader,verifier}; do
     "$bin/smt-node" object build "$root/sdk/$name" --out "$out/programs/${name#*/}.wasm" >&2
   done
 }

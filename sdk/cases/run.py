@@ -42,7 +42,8 @@ def together(count, work):
 
 
 def verified(payment):
-    return {name: getattr(payment, name) for name in ("id", "payer", "payee", "amount", "seq")} | {"memo": payment.memo_text}
+    reply = {"answer": None if payment.answer is None else payment.answer.hex(), "refusal": payment.refusal and payment.refusal.kind}
+    return {name: getattr(payment, name) for name in ("id", "payer", "payee", "amount", "seq")} | {"memo": payment.memo_text} | reply
 
 
 def paid(payment):
@@ -53,7 +54,7 @@ def paid(payment):
 
 def listed(payment):
     fields = {name: getattr(payment, name) for name in ("id", "payee", "amount", "seq")}
-    return fields | {"memo": payment.memo.decode(), "key": payment.idempotency_key}
+    return fields | {"memo": payment.memo.decode(errors="replace"), "key": payment.idempotency_key}
 
 
 def outcome(answer):
@@ -61,7 +62,7 @@ def outcome(answer):
 
 
 class Runner:
-    connection = timeout = incoming = None
+    connection = timeout = period = incoming = None
 
     def connect(self, endpoints, genesis, secret, object, folder, calls, signer):
         self.close()
@@ -80,6 +81,8 @@ class Runner:
                 self.connect(**settings)
             case "timeout", milliseconds:
                 self.timeout = None if milliseconds is None else milliseconds / 1000
+            case "period", milliseconds:
+                self.period = None if milliseconds is None else milliseconds / 1000
             case ["close"]:
                 self.close()
             case "address", secret:
@@ -122,6 +125,10 @@ class Runner:
                 return sampler.proof_of(key)["proof"]
             case "publish", path:
                 return connection.create(connection.publish(Path(path).read_bytes(), self.signer), self.signer)
+            case "publish near", path, near:
+                return connection.create(connection.publish(Path(path).read_bytes(), self.signer), self.signer, near=near)
+            case "hand over", object, owner:
+                connection.hand_over(object, owner, self.signer)
             case ["open calls"]:
                 return len(connection.open_calls())
             case ["finish calls"]:
@@ -195,10 +202,14 @@ class Runner:
             case ["balance"]:
                 return wallet.balance()
             case "pay", payee, amount, memo, wait, key:
-                return paid(wallet.pay(payee, amount, memo, wait, idempotency_key=key, timeout=timeout))
+                return paid(wallet.pay(payee, amount, memo, wait, idempotency_key=key, idempotency_period=self.period, timeout=timeout))
+            case "buy", item, amount, key:
+                return self.sampler.buy(item, pay=amount or 0, idempotency_key=key, timeout=timeout)
+            case "pay out", payee, amount:
+                self.sampler.pay_out(payee, amount)
             case "pay together", count, payee, amount, memo, key:
                 wallets = [Wallet(connection, self.signer, self.folder) for _ in range(count)]
-                return together(count, lambda at: paid(wallets[at].pay(payee, amount, memo, idempotency_key=key, timeout=timeout)))
+                return together(count, lambda at: paid(wallets[at].pay(payee, amount, memo, "final", idempotency_key=key, timeout=timeout)))
             case ["open payments"]:
                 return [listed(payment) for payment in wallet.open_payments()]
             case ["finish payments"]:

@@ -46,6 +46,7 @@ let connection: Connection;
 let sampler: Sampler;
 let wallet: Wallet;
 let timeout: number | undefined;
+let idempotencyPeriod: number | undefined;
 let totals: Follower<number>;
 let callers: Follower<[string, number]>;
 let session: PresenceSession<string>;
@@ -67,11 +68,12 @@ function signerOf({ secret, signer }: Settings): Signer {
 }
 
 const newWallet = () => new Wallet(connection, signer, { journal: Journal.inFolder(settings.folder) });
-const verified = ({ id, payer, payee, amount, memoText, seq }: FinalPayment) => ({ id, payer, payee, amount, memo: memoText, seq });
+const verified = ({ id, payer, payee, amount, memoText, seq, answer, refusal }: FinalPayment) =>
+  ({ id, payer, payee, amount, memo: memoText, seq, answer: answer ? hex(answer) : null, refusal: refusal?.kind ?? null });
 const made = (payment: Payment) => ({ ...verified(payment), receipt: payment.receipt, key: payment.idempotencyKey ?? null, replayed: payment.replayed });
 
-const pay = (wallet: Wallet, payee: string, amount: number, memo: string, wait: Stage, key: string | null) =>
-  wallet.pay(payee, BigInt(amount), { memo, wait, idempotencyKey: key ?? undefined, timeout }).then(made);
+const pay = (wallet: Wallet, payee: string, amount: number, memo: string, wait: Stage | null, key: string | null) =>
+  wallet.pay(payee, BigInt(amount), { memo, wait: wait ?? undefined, idempotencyKey: key ?? undefined, idempotencyPeriod, timeout }).then(made);
 
 const verbs: Record<string, (...values: any[]) => unknown> = {
   connect: (given: Settings) => {
@@ -83,6 +85,7 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
     wallet = newWallet();
   },
   timeout: (ms) => void (timeout = ms ?? undefined),
+  period: (ms) => void (idempotencyPeriod = ms ?? undefined),
   close: () => connection?.close(),
   address: (secret) => Key.import(secret).address("smtdev"),
 
@@ -118,6 +121,8 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   paid: (memo) => sampler.paid(memo),
   proof: async (key) => (await sampler.proofOf(key)).proof,
   publish: async (path) => connection.create(await connection.publish(readFileSync(path), signer), signer),
+  "publish near": async (path, near) => connection.create(await connection.publish(readFileSync(path), signer), signer, { near }),
+  "hand over": (object, owner) => connection.handOver(object, owner, signer),
   "open calls": async () => (await connection.openCalls()).length,
   "finish calls": async () => (await connection.finishCalls({ timeout })).map(({ answer, error }) => error?.kind ?? hex(answer!)),
 
@@ -161,6 +166,8 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   faucet: (amount) => wallet.faucet(BigInt(amount)),
   balance: () => wallet.balance(),
   pay: (payee, amount, memo, wait, key) => pay(wallet, payee, amount, memo, wait, key),
+  buy: (item, amount, key) => sampler.buy(BigInt(item), { pay: amount === null ? undefined : BigInt(amount), idempotencyKey: key ?? undefined, timeout }),
+  "pay out": (payee, amount) => sampler.payOut(payee, BigInt(amount)),
   "pay together": (count, payee, amount, memo, key) => together(count, () => pay(newWallet(), payee, amount, memo, "final", key)),
   "open payments": async () =>
     (await wallet.openPayments()).map(({ id, payee, amount, memoText, seq, idempotencyKey }) => ({ id, payee, amount, memo: memoText, seq, key: idempotencyKey ?? null })),

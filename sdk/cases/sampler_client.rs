@@ -174,6 +174,16 @@ impl Sampler {
         self.object.ask(33, &[&range])
     }
 
+    /// Sells an item for a hundred times its number.
+    pub fn buy(&self, item: u64, pay: smt_client::Pay) -> smt_client::Call<u64> {
+        self.object.change_paying(40, &[&item], pay)
+    }
+
+    /// Pays anybody from the object's balance.
+    pub fn pay_out(&self, payee: smt_client::Address, amount: u64) -> smt_client::Call<()> {
+        self.object.change(41, &[&payee, &amount])
+    }
+
     /// The total after each `add`.
     pub async fn on_added(&self, from: Option<u64>) -> smt_client::Result<smt_client::Watch<smt_client::Event<i32>>> {
         self.object.events("added", from).await
@@ -271,6 +281,16 @@ pub mod blocking {
 
         pub fn numbers(&self, range: PageRange) -> smt_client::blocking::Answer<PageOfNumber> {
             self.object.ask(33, &[&range])
+        }
+
+        /// Sells an item for a hundred times its number.
+        pub fn buy(&self, item: u64, pay: smt_client::Pay) -> smt_client::Result<u64> {
+            self.object.change_paying(40, &[&item], pay)
+        }
+
+        /// Pays anybody from the object's balance.
+        pub fn pay_out(&self, payee: smt_client::Address, amount: u64) -> smt_client::Result<()> {
+            self.object.change(41, &[&payee, &amount])
         }
 
         /// The total after each `add`.

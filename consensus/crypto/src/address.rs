@@ -98,6 +98,12 @@ impl Address {
         Address::of_object(self.0) == *self
     }
 
+    /// The first nine trits of its key path. Objects of one family share a shard, however large the network is.
+    #[must_use]
+    pub fn family(&self) -> ShardAddress {
+        self.shard(ShardAddress::MAX_LEVEL)
+    }
+
     /// The text form: bech32m, lower case.
     #[must_use]
     pub fn to_bech32(&self, hrp: Hrp) -> String {

@@ -170,10 +170,10 @@ domains! {
     Handshake = "smt 2026-11-20 handshake";
     /// An operation without its signature: its id, and what the caller signs.
     Operation = "smt 2026-12-22 operation";
-    /// What came of an operation.
-    Outcome = "smt 2026-12-22 operation outcome";
-    /// The key of an operation in its epoch's transaction trie.
-    OperationKey = "smt 2026-12-22 operation key";
+    /// A credit, or an operation's outcome and events: the key of its leaf in its epoch's transaction trie.
+    Record = "smt 2026-12-30 history record";
+    /// A payer's key and an idempotency key. The first bytes are the nonce of the payment that they name.
+    IdempotencyKey = "smt 2026-12-30 idempotency key";
     /// An item of a log entry as a leaf of its tree.
     EntryItem = "smt 2026-12-22 log item";
     /// A log entry's header: what the sequencer signs.
@@ -192,7 +192,7 @@ domains! {
     Object = "smt 2026-12-22 object";
     /// A program: the bytes of its module.
     Program = "smt 2026-12-22 program";
-    /// An object and the number of one of its payments or messages: their id.
+    /// An object and the number of one of its messages: the id of that message. Also the id of a message: the id of its reply.
     ObjectPayment = "smt 2026-12-22 object payment";
     /// An object and the ordinal at which a call from its queue has run: the id of that operation.
     DueCall = "smt 2026-12-22 due call";

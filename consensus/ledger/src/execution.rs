@@ -9,6 +9,8 @@ use crate::history::Transactions;
 use crate::objects::{Objects, Settlement};
 use crate::plan::Plan;
 use smt_trie::Trie;
+use smt_types::credit::Credit;
+use smt_types::proof::Record;
 use smt_types::{Amount, Epoch, Rules};
 use std::iter::StepBy;
 use std::ops::Range;
@@ -22,6 +24,8 @@ pub(crate) struct Execution {
     pub(crate) objects: Settlement,
     /// The rules after it, if they change.
     pub(crate) rules: Option<Rules>,
+    /// The credits that the history records.
+    credits: Vec<Credit>,
     /// Those of the slices entered.
     pub(crate) transactions: Transactions,
     /// Accounts, transactions and pieces of objects' states of a slice.
@@ -32,14 +36,21 @@ pub(crate) struct Execution {
 
 impl Execution {
     /// `supply`: that of the cut before.
-    pub(crate) fn new(epoch: Epoch, plan: Plan, objects: Settlement, supply: Amount, slice: usize) -> Execution {
-        let operations = objects.operations.len();
-        let transactions = Transactions::none(epoch, plan.entries.len().saturating_add(operations));
-        let all = plan.accounts.len().max(plan.entries.len()).max(operations).max(1);
+    pub(crate) fn new(
+        epoch: Epoch,
+        plan: Plan,
+        objects: Settlement,
+        credits: Vec<Credit>,
+        supply: Amount,
+        slice: usize,
+    ) -> Execution {
+        let records = objects.operations.len().saturating_add(credits.len());
+        let transactions = Transactions::none(epoch, plan.entries.len().saturating_add(records));
+        let all = plan.accounts.len().max(plan.entries.len()).max(records).max(1);
         // Payees may be entered before those who pay them. The sum on the way still fits if the supplies of both cuts
         // together do. If not, there is one slice.
         let slice = if supply.checked_add(plan.supply).is_some() { slice.max(1) } else { usize::MAX };
-        Execution { epoch, plan, objects, rules: None, transactions, slice, starts: (0..all).step_by(slice) }
+        Execution { epoch, plan, objects, rules: None, credits, transactions, slice, starts: (0..all).step_by(slice) }
     }
 
     /// Enters the next slice, its accounts into `trie` and its values into `objects`. Returns whether the cut is to be finished now: after several
@@ -57,7 +68,9 @@ impl Execution {
         self.transactions.add(entries).expect("the plan has each slot once");
         objects.enter(&mut self.objects, self.slice);
         let operations = self.objects.operations.iter().skip(start).take(self.slice);
-        self.transactions.add_operations(operations).expect("each operation runs once");
+        let credits =
+            self.credits.iter().skip(start).take(self.slice).map(|credit| Record::Credit(credit.clone()).key());
+        self.transactions.add_records(operations.copied().chain(credits)).expect("no cut has 2^32 records");
         start == 0 && self.starts.len() == 0 && self.objects.is_entered()
     }
 }

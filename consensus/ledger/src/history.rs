@@ -1,23 +1,21 @@
 //! The history of a shard: which payments were kept, in which epoch, for ever.
 //!
 //! The *transaction trie* of an epoch maps H(TransactionKey, slot) to what became of the slot: `0 ‖ payment id`, or `1`
-//! where it was passed without a payment; and H(OperationKey, id) to the ordinal and the hash of the outcome of each
-//! operation on a shared object. Sums are 0, the root depth is 0. Credits from other shards have no entries: the
-//! cursors bind them.
+//! where it was passed without a payment. It also has a leaf for each [`Record`]: operations with their outcomes and events, credits from
+//! other shards, the payments of objects, their replies to keys, and the fees. Sums are 0, the root depth is 0.
 //!
 //! One entry per epoch, H(EpochTransactions, epoch u64 ‖ root hash ‖ count u32), is appended to the shard's
 //! [`History`], the accumulator of `smt-trie`; epochs without transactions append one too, so its size is the
 //! epoch. The state commits to H(History, size u64 ‖ hash). Its nodes are stored as they are completed, some two an epoch, so that
 //! each payment stays provable ([`SlotProof`]) as long as its batch is kept.
 
-use crate::objects::Settled;
 use smt_consensus::ports::{Column, Reader, Write};
 use smt_consensus::{archive, index};
-use smt_trie::{History, HistoryError, HistoryNodes, InclusionProof, Leaf, Settings, Trie};
-use smt_types::operation::outcome_digest;
-use smt_types::proof::slot_key;
+use smt_trie::{History, HistoryError, HistoryNodes, InclusionProof, Key, Leaf, Settings, Trie};
+use smt_types::credit::Credit;
 pub use smt_types::proof::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError};
-use smt_types::{Bounded, Canonical, Digest, Domain, Epoch, Slot, hash};
+use smt_types::proof::{RECORD_LEAF, Record, slot_key};
+use smt_types::{Bounded, Canonical, Digest, Domain, Epoch, PaymentId, Slot, hash};
 
 /// Number of transactions from which building their trie is worth partitions and threads.
 const LARGE_EPOCH: usize = 4096;
@@ -37,6 +35,8 @@ pub struct Transactions {
     epoch: Epoch,
     count: u32,
     trie: Trie,
+    /// The recorded credits, if they were read from the store.
+    credits: Vec<Credit>,
 }
 
 impl Transactions {
@@ -51,28 +51,38 @@ impl Transactions {
     /// An epoch without transactions yet; about `expected` will be added.
     pub(crate) fn none(epoch: Epoch, expected: usize) -> Transactions {
         let settings = if expected < LARGE_EPOCH { Settings::small(0) } else { Settings::default() };
-        Transactions { epoch, count: 0, trie: Trie::with_settings(settings) }
+        Transactions { epoch, count: 0, trie: Trie::with_settings(settings), credits: Vec::new() }
     }
 
     /// Adds transactions at other slots. `None` as for [`Transactions::new`].
     pub(crate) fn add<'a>(&mut self, entries: impl IntoIterator<Item = &'a Entry>) -> Option<()> {
         let leaf = |entry: &Entry| (slot_key(&entry.slot), Some(Leaf { value: entry.fate.to_bytes(), sum: 0 }));
-        self.add_leaves(entries.into_iter().map(leaf).collect())
+        let leaves: Vec<_> = entries.into_iter().map(leaf).collect();
+        self.add_leaves(&leaves, leaves.len())
     }
 
     /// Those of an epoch that a replica keeps. Cost: reads the epoch's batches, some microseconds a payment.
     #[must_use]
     pub fn stored(epoch: Epoch, reader: &dyn Reader) -> Option<Transactions> {
-        let joined = index::joined(reader, epoch);
+        let (joined, credits) = index::contents(reader, epoch).unwrap_or_default();
         // Read last: while there is a decision, nothing of its epoch is deleted, and an epoch without joined payments had none.
         let voids = archive::decision(reader, epoch)?.value.voids;
-        let kept = joined.unwrap_or_default().into_iter().map(|(slot, id)| Entry { slot, fate: Fate::Payment(id) });
+        let kept = joined.into_iter().map(|(slot, id)| Entry { slot, fate: Fate::Payment(id) });
         let passed = voids.iter().map(|slot| Entry { slot: *slot, fate: Fate::Void });
         let mut transactions = Transactions::new(epoch, &kept.chain(passed).collect::<Vec<_>>())?;
         let operations = archive::operations(reader, epoch).into_iter();
-        let settled = operations.map(|(id, ordinal, outcome)| (id, ordinal, outcome_digest(&outcome)));
-        transactions.add_operations(&settled.collect::<Vec<_>>())?;
-        Some(transactions)
+        let operations = operations.map(|(id, ordinal, outcome)| {
+            Record::of_operation(id, ordinal, &outcome, &archive::notes(reader, &id).events)
+        });
+        transactions
+            .add_records(operations.chain(credits.iter().cloned().map(Record::Credit)).map(|record| record.key()))?;
+        Some(Transactions { credits, ..transactions })
+    }
+
+    /// The credit with this id, among transactions that were read from the store.
+    #[must_use]
+    pub fn credit(&self, id: &PaymentId) -> Option<&Credit> {
+        self.credits.iter().rfind(|credit| credit.payment == *id)
     }
 
     /// Their epoch.
@@ -81,18 +91,20 @@ impl Transactions {
         self.epoch
     }
 
-    /// Adds operations that have run. `None` as for [`Transactions::new`].
-    pub(crate) fn add_operations<'a>(&mut self, operations: impl IntoIterator<Item = &'a Settled>) -> Option<()> {
-        let leaf = |(id, ordinal, outcome): &Settled| {
-            let value = smt_types::codec::to_bytes(&(ordinal, outcome));
-            (hash::hash_of(Domain::OperationKey, id).0, Some(Leaf { value, sum: 0 }))
-        };
-        self.add_leaves(operations.into_iter().map(leaf).collect())
+    /// Adds the records with these keys. `None` past 2^32 − 1 entries.
+    pub(crate) fn add_records(&mut self, keys: impl IntoIterator<Item = Key>) -> Option<()> {
+        let leaf = |key| (key, Some(Leaf { value: RECORD_LEAF.to_vec(), sum: 0 }));
+        let mut leaves: Vec<_> = keys.into_iter().map(leaf).collect();
+        // A faulty shard can send one credit twice. Both are counted, so that it does not matter whether they fall into one slice.
+        let count = leaves.len();
+        leaves.sort_unstable_by_key(|(key, _)| *key);
+        leaves.dedup_by_key(|(key, _)| *key);
+        self.add_leaves(&leaves, count)
     }
 
-    fn add_leaves(&mut self, leaves: Vec<(smt_trie::Key, Option<Leaf>)>) -> Option<()> {
-        self.trie.update(&leaves).ok()?;
-        self.count = self.count.checked_add(u32::try_from(leaves.len()).ok()?)?;
+    fn add_leaves(&mut self, leaves: &[(Key, Option<Leaf>)], count: usize) -> Option<()> {
+        self.trie.update(leaves).ok()?;
+        self.count = self.count.checked_add(u32::try_from(count).ok()?)?;
         Some(())
     }
 
@@ -107,6 +119,14 @@ impl Transactions {
     /// # Errors
     /// [`HistoryError`] if nodes are missing, as those of cuts that this replica has not seen.
     pub fn prove<N: HistoryNodes>(&self, slot: &Slot, nodes: &N) -> Result<SlotProof, HistoryError> {
+        self.prove_leaf(&slot_key(slot), nodes)
+    }
+
+    /// The same for the leaf with any key.
+    ///
+    /// # Errors
+    /// As for [`Transactions::prove`].
+    pub fn prove_leaf<N: HistoryNodes>(&self, key: &Key, nodes: &N) -> Result<SlotProof, HistoryError> {
         let index = self.epoch.0.saturating_sub(1);
         // Encodings are never longer than their bounds, so nothing is cut off.
         Ok(SlotProof {
@@ -114,7 +134,7 @@ impl Transactions {
             count: self.count,
             transactions: Digest(self.trie.root().hash),
             history: Bounded::truncated(InclusionProof::new(nodes, index, nodes.size())?.encode()),
-            trie: Bounded::truncated(self.trie.prove(&slot_key(slot)).encode()),
+            trie: Bounded::truncated(self.trie.prove(key).encode()),
         })
     }
 }

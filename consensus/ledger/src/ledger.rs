@@ -15,7 +15,8 @@ use crate::tries::build_trie;
 use crate::{AccountProof, ObjectProof, history};
 use smt_consensus::budget::Budget;
 use smt_consensus::ports::{
-    ApplyError, Arrivals, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot, Task, Write,
+    ApplyError, Arrivals, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot, Task,
+    Write, recorded,
 };
 use smt_consensus::table::PREFETCH_MAX;
 use smt_trie::{History, Root, Settings, Trie};
@@ -296,6 +297,7 @@ impl ShardLedger {
             supply: self.supply(),
             fee: self.limits.fee(),
             fee_account: self.fee_account,
+            objects: &self.objects,
         }
     }
 
@@ -368,7 +370,7 @@ impl Ledger for ShardLedger {
         if self.planned.borrow().as_ref().is_some_and(|planned| planned.key == key) {
             return Ok(());
         }
-        let plan = self.base().plan(value, payments, credits, &[], usize::MAX)?;
+        let plan = self.base().plan(value, payments, credits, &[])?;
         *self.planned.borrow_mut() = Some(Planned { key, plan });
         Ok(())
     }
@@ -389,21 +391,20 @@ impl Ledger for ShardLedger {
         let key = Planned::key(value, payments, credits);
         // The check could not know what objects send: their entries need not have been final then.
         let mut sent = self.objects.sent(value.log.end);
-        // Nor how many arrivals those entries leave waiting.
-        let room = self.objects.room(value.log.end);
-        let holds = |planned: &Planned| planned.key == key && sent.is_empty() && planned.plan.for_objects.len() <= room;
+        let holds = |planned: &Planned| planned.key == key && sent.is_empty();
         let mut plan = match self.planned.take().filter(holds) {
             Some(planned) => planned.plan,
-            None => self.base().plan(value, payments, credits, &sent, room)?,
+            None => self.base().plan(value, payments, credits, &sent)?,
         };
-        sent.append(&mut plan.returned);
-        sent.retain(Credit::is_payment);
+        sent.append(&mut plan.refused);
+        sent.retain(Credit::is_recorded);
         let fees = self.fee_account.filter(|_| plan.fees > Amount::ZERO).map(|account| (account, plan.fees));
         let arrivals =
             Arrivals { joined: take(&mut plan.joined), credited: take(&mut plan.credited), paid: sent, fees };
         let brought = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
         let objects = self.objects.settle(value.log.end, brought).at(value.dense.time_us);
-        self.execution = Some(Execution::new(value.epoch, plan, objects, self.supply(), slice));
+        let credits = recorded(value.epoch, &arrivals.credited, &arrivals.paid, fees);
+        self.execution = Some(Execution::new(value.epoch, plan, objects, credits, self.supply(), slice));
         Ok(arrivals)
     }
 

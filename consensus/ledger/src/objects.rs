@@ -11,7 +11,9 @@
 //! | | `failure`, `built_in` | the errors of a call; CBOR for built-in programs |
 //! | | `instance` | an object's program, owner and pending upgrade |
 //! | | `size`, `price` | what rows cost, and quotas; the price of storage |
-//! | | `queue`, `records` | each object's balance and pending calls; the registry's state |
+//! | | `pending` | the messages whose replies have not run |
+//! | | `queue`, `records` | each object's balance and waiting calls; the registry's state |
+//! | | `room` | which messages of a cut may wait |
 //! | | `lanes` | the next seq of each lane of operations, until they have expired |
 //! | | `journal` | what recent entries have changed, and what a getter has read |
 //! | one call | `bill`, `call` | what the fuel was spent on; context, fuel, reads and writes |
@@ -31,6 +33,7 @@
 //! | the shard | `live` | the live state: finds an object's program and calls it |
 //! | | `browse` | lists objects, entries and scheduled calls for readers |
 //! | | `quotas` | quotas for readers, and their audit |
+//! | | `messages` | delivers messages and replies, and calls their methods |
 //! | | `scheduled`, `upgrade` | work without a client: queued calls, and converting state |
 //! | | `usage` | the bytes that an item takes from the shard's budget |
 //! | | `entry` | runs a log entry |
@@ -65,7 +68,9 @@ mod lanes;
 mod limiter;
 mod live;
 mod map;
+mod messages;
 mod outbound;
+mod pending;
 mod pinned;
 mod price;
 mod program;
@@ -77,6 +82,7 @@ mod records;
 mod registry;
 mod rehearsal;
 mod removal;
+mod room;
 mod runs;
 mod sandbox;
 mod scheduled;
@@ -103,6 +109,7 @@ pub use instance::{Instance, Step, Upgrade};
 pub use journal::{Journal, KeyRange, ReadSet};
 pub use key_value::KeyValue;
 pub use live::{LiveObjects, Queried, built_in, built_in_description, registry_of};
+pub use pending::Pending;
 pub use price::{MAX_MEMO_UNITS, funding_memo, price_of};
 pub use program::Program;
 pub use queue::Failing;
@@ -119,5 +126,4 @@ pub use trial::{Trial, Tried};
 pub(crate) use cuts::{Objects, Settlement};
 pub(crate) use pinned::Pinned;
 pub(crate) use queue::arrivals;
-pub(crate) use runs::Settled;
 pub(crate) use state::{States, row_key};

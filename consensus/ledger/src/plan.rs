@@ -3,14 +3,13 @@
 use crate::account::{Account, Accounts};
 use crate::history::{Entry, Fate};
 use crate::link::Link;
+use crate::objects::Objects;
 use smt_consensus::ports::{CutError, Joined, Known};
 use smt_consensus::table::PREFETCH_MAX;
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Content, Credit};
-use smt_types::payment::MAX_MEMO_BYTES;
-use smt_types::{
-    Address, Amount, Bounded, CutValue, Digest, Domain, Payment, PaymentId, Seq, ShardAddress, Slot, hash,
-};
+use smt_types::payment::Memo;
+use smt_types::{Address, Amount, CutValue, Digest, Domain, Payment, PaymentId, Seq, ShardAddress, Slot, hash};
 use std::collections::BTreeMap;
 use std::mem::take;
 
@@ -24,6 +23,7 @@ pub(crate) struct Base<'a> {
     /// The fee of each payment, and the account that collects it. Without prices there is none, and the fee is 0.
     pub(crate) fee: Amount,
     pub(crate) fee_account: Option<Address>,
+    pub(crate) objects: &'a Objects,
 }
 
 /// The new values of all that a cut changes.
@@ -40,12 +40,12 @@ pub(crate) struct Plan {
     pub(crate) outgoing: Vec<(ShardAddress, u64, Credit)>,
     /// Consumed credits: source, number, credit.
     pub(crate) credited: Vec<(ShardAddress, u64, Credit)>,
-    /// Payments and messages for this shard's objects. Those of one sender are in its order. Folded returns come last.
+    /// Messages and replies for this shard's objects. Those of one sender are in its order.
     pub(crate) for_objects: Vec<Credit>,
     /// What the fee account collects.
     pub(crate) fees: Amount,
-    /// The returns of those that have found no room.
-    pub(crate) returned: Vec<Credit>,
+    /// The replies to messages that have found no room.
+    pub(crate) refused: Vec<Credit>,
     pub(crate) levels: SierpinskiClock,
     pub(crate) supply: Amount,
 }
@@ -89,7 +89,7 @@ impl Base<'_> {
     }
 
     /// Checks a cut and computes what it changes. `sent`: what objects have sent in its entries of the log. That never makes a cut
-    /// invalid: objects spend only what earlier cuts have credited to them. `room`: how many more arrivals can wait. Nor does that: a return
+    /// invalid: objects spend only what earlier cuts have credited to them. Nor does a lack of room for messages, because a refusal
     /// takes back only what this cut has credited.
     pub(crate) fn plan(
         &self,
@@ -97,7 +97,6 @@ impl Base<'_> {
         payments: &[Known<'_>],
         credits: &[(ShardAddress, Vec<Credit>)],
         sent: &[Credit],
-        room: usize,
     ) -> Result<Plan, CutError> {
         let slots = self.slots(value, payments)?;
         let mut planner = Planner {
@@ -113,7 +112,7 @@ impl Base<'_> {
             planner.pass(of_payer)?;
         }
         for credit in sent {
-            let debit = planner.charge(credit.amount, credit.content.fee(self.fee))?;
+            let debit = planner.charge(credit.amount, credit.fee(self.fee))?;
             planner.add(credit.payer, debit.saturating_neg());
             planner.send(credit.clone())?;
         }
@@ -121,7 +120,7 @@ impl Base<'_> {
         if let Some(account) = self.fee_account {
             planner.add(account, planner.fees.0.into());
         }
-        let returned = planner.admit(room)?;
+        let refused = planner.admit()?;
         let levels = planner.levels(value)?;
         let supply = planner.supply()?;
         let accounts = planner.accounts()?;
@@ -135,7 +134,7 @@ impl Base<'_> {
             passed.payment.map(|Joining { id, index, .. }| Joined { slot: passed.slot, id, index })
         }));
         let entries = slots.iter().map(entry).collect();
-        Ok(Plan { joined, entries, accounts, links, outgoing, credited, for_objects, fees, returned, levels, supply })
+        Ok(Plan { joined, entries, accounts, links, outgoing, credited, for_objects, fees, refused, levels, supply })
     }
 
     /// The slots this cut passes, ascending, each with its payment or none where it is void.
@@ -191,7 +190,7 @@ struct Joining<'p> {
     index: u32,
     payee: Address,
     amount: Amount,
-    memo: &'p Bounded<u8, MAX_MEMO_BYTES>,
+    memo: &'p Memo,
 }
 
 /// A slot that a cut passes.
@@ -214,20 +213,13 @@ struct Planner<'a> {
     fees: Amount,
 }
 
-/// One arrival for several returns to an object, under the id of the first. `None` if their sum exceeds any supply.
-fn fold(returns: &[Credit]) -> Option<Credit> {
-    let amount = returns.iter().try_fold(Amount::ZERO, |sum, credit| sum.checked_add(credit.amount))?;
-    let messages = u64::try_from(returns.iter().filter(|credit| !credit.is_payment()).count()).ok()?;
-    Some(Credit { amount, content: Content::Undelivered(messages), ..*returns.first()? })
-}
-
 impl Planner<'_> {
     fn link(&mut self, peer: ShardAddress) -> &mut Link {
         let link = self.base.links.get(&peer).copied().unwrap_or_default();
         self.links.entry(peer).or_insert(link)
     }
 
-    /// Changes a balance and no seq. A message has no amount, and opens no account.
+    /// Changes a balance and no seq. A message without money opens no account.
     fn add(&mut self, address: Address, amount: i128) {
         if amount != 0 {
             self.changes.push(Change { address, amount, next_seq: Seq(0) });
@@ -272,6 +264,9 @@ impl Planner<'_> {
 
     /// Credits the payee of a payment, or its shard's outbox.
     fn send(&mut self, credit: Credit) -> Result<(), CutError> {
+        if !credit.travels() {
+            return Ok(());
+        }
         let home = credit.payee.shard(self.base.shard.level());
         if home == self.base.shard {
             self.credit(&credit);
@@ -312,37 +307,33 @@ impl Planner<'_> {
         Ok(())
     }
 
-    /// Keeps as many arrivals as there is room for, payments before messages, and sends the others back. Returns those returns.
-    ///
-    /// A return cannot go back again. Those of messages, and those of payments that find no room, become one arrival for each object.
-    fn admit(&mut self, room: usize) -> Result<Vec<Credit>, CutError> {
-        let brought = take(&mut self.for_objects);
-        let mut payments = 0..room;
-        let mut messages = brought.iter().filter(|credit| credit.is_payment()).count()..room;
-        let (mut admitted, mut returned) = (Vec::new(), Vec::new());
-        for credit in brought {
-            let place = match credit.content {
-                Content::Memo(_) | Content::Returned(_) => payments.next(),
-                Content::Message(..) => messages.next(),
-                Content::Undelivered(_) => None,
-            };
-            if place.is_some() {
-                admitted.push(credit);
-            } else if let Some(back) = credit.returned() {
-                self.add(back.payer, i128::from(back.amount.0).saturating_neg());
-                self.send(back.clone())?;
-                returned.push(back);
-            } else {
-                self.for_objects.push(credit);
+    /// Keeps the messages for which there is room, those with money first, and refuses the others. Returns the replies that refuse them.
+    fn admit(&mut self) -> Result<Vec<Credit>, CutError> {
+        if self.for_objects.is_empty() {
+            return Ok(Vec::new());
+        }
+        let (brought, mut room) = (take(&mut self.for_objects), self.base.objects.room());
+        let mut fits = vec![false; brought.len()];
+        for has_money in [true, false] {
+            for (credit, fits) in brought.iter().zip(&mut fits).filter(|(credit, _)| credit.has_money() == has_money) {
+                *fits = match credit.is_reply() {
+                    true => self.base.shard.contains(&credit.payer) || room.expects(credit),
+                    false => room.take(credit),
+                };
             }
         }
-        let mut returns = take(&mut self.for_objects);
-        returns.sort_by_key(|credit| credit.payee);
-        for of_object in returns.chunk_by(|one, next| one.payee == next.payee) {
-            admitted.push(fold(of_object).ok_or(CutError::Overflow)?);
+        let mut refused = Vec::new();
+        for (credit, fits) in brought.into_iter().zip(fits) {
+            if fits {
+                self.for_objects.push(credit);
+            } else if !credit.is_reply() {
+                let back = credit.refused("shard_busy", "too many messages wait for this object and its shard");
+                self.add(back.payer, i128::from(back.amount.0).saturating_neg());
+                self.send(back.clone())?;
+                refused.push(back);
+            }
         }
-        self.for_objects = admitted;
-        Ok(returned)
+        Ok(refused)
     }
 
     /// What the changed links have sent and received in this epoch, by peer.

@@ -522,9 +522,17 @@ pub(crate) fn outcomes(reader: &dyn Reader, entry: &Entry) -> Vec<(OperationId, 
 }
 
 /// Deletes the rows by which objects find an entry.
-pub(crate) fn delete_object_log(entry: &Entry) -> impl Iterator<Item = Write> {
-    let objects: std::collections::BTreeSet<_> = entry.items.iter().filter_map(Item::object).collect();
+pub(crate) fn delete_object_log(reader: &dyn Reader, entry: &Entry) -> impl Iterator<Item = Write> {
+    let nested = outcomes(reader, entry).into_iter().flat_map(|(id, ..)| notes(reader, &id).calls);
+    let objects: std::collections::BTreeSet<_> =
+        entry.items.iter().filter_map(Item::object).chain(nested.map(|call| call.object)).collect();
     objects.into_iter().map(|object| delete(Column::ObjectLog, object_log_key(&object, entry.signed.header.position)))
+}
+
+/// The ordinals of the operations in the entry at `position` that have called an object, directly or through another one.
+#[must_use]
+pub fn object_log(reader: &dyn Reader, object: &Address, position: u64) -> Vec<u64> {
+    get(reader, Column::ObjectLog, &object_log_key(object, position)).unwrap_or_default()
 }
 
 /// Id and outcome of an item, if it has run at this ordinal. An operation that was listed before its turn runs later, or never.
@@ -724,8 +732,8 @@ pub fn credit(reader: &dyn Reader, source: ShardAddress, number: u64) -> Option<
     Credit::from_bytes(&stored, MAX_CREDIT_BYTES).ok()
 }
 
-/// The credit that brought a payment from another shard: (source, its number, epoch of the consuming cut).
+/// The epoch whose cut has recorded a credit: one from another shard, one of this shard's objects, or the fees.
 #[must_use]
-pub fn credited(reader: &dyn Reader, id: &PaymentId) -> Option<(ShardAddress, u64, Epoch)> {
+pub fn credited(reader: &dyn Reader, id: &PaymentId) -> Option<Epoch> {
     get(reader, Column::Credited, &id.0.0)
 }

@@ -8,7 +8,7 @@ use crate::ports::{Column, Executed, ObjectChanges, Ran, Runner, Write};
 use smt_types::Epoch;
 use smt_types::log::Entry;
 use smt_types::operation::Notes;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
@@ -60,9 +60,16 @@ impl Job {
             }
         }
         for (entry, executed) in self.entries.iter().zip(&executed) {
-            let objects: BTreeSet<_> = executed.with_items(entry).filter_map(|(_, item)| item.object()).collect();
-            let keys = objects.iter().map(|object| archive::object_log_key(object, entry.signed.header.position));
-            writes.extend(keys.map(|key| archive::put(Column::ObjectLog, key, &())));
+            let mut ordinals: BTreeMap<_, Vec<u64>> = BTreeMap::new();
+            for (ran, item) in executed.with_items(entry) {
+                for object in item.object().into_iter().chain(ran.notes.calls.iter().map(|call| call.object)) {
+                    ordinals.entry(object).or_default().push(ran.ordinal);
+                }
+            }
+            let key = |object| archive::object_log_key(object, entry.signed.header.position);
+            writes.extend(
+                ordinals.iter().map(|(object, ordinals)| archive::put(Column::ObjectLog, key(object), ordinals)),
+            );
         }
         Results { id: self.id, entries: self.entries.iter().cloned().zip(executed).collect(), writes, objects }
     }

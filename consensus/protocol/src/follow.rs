@@ -61,7 +61,7 @@ fn cut(reader: &dyn Reader, here: ShardAddress, epoch: Epoch) -> Vec<Message> {
     let mut bytes = 0usize;
     let stored = decision.value.bits.iter().map_while(|entry| {
         let (batch, _) = archive::batch(reader, &entry.header)?;
-        bytes = bytes.saturating_add(batch.payments.len().saturating_mul(smt_types::payment::MAX_PAYMENT_BYTES));
+        bytes = bytes.saturating_add(borsh::object_length(&batch).ok()?);
         (bytes <= BATCH_BYTES_MAX).then(|| Message::Batch(Box::new(batch), None))
     });
     let mut messages: Vec<Message> = stored.collect();

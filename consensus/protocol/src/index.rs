@@ -8,7 +8,7 @@
 
 use crate::archive::{self, HistoryRow};
 use crate::context::{Cx, Timer};
-use crate::ports::{Column, Reader, Write};
+use crate::ports::{Column, Reader, Write, recorded};
 use crate::table::Table;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::credit::Credit;
@@ -64,11 +64,15 @@ enum Row {
     Credit(u32),
     /// With its number among all that accounts have received in the cut.
     CreditPayee(u32, u32),
+    /// Leads from the id of what an object has sent to the epoch.
+    Sent(u32),
     ObjectPayer(u32),
     /// The same.
     ObjectPayee(u32, u32),
     /// The last that the fee account receives in the cut.
     Fees,
+    /// Leads from the id of the fees to the epoch.
+    FeesId,
 }
 
 /// A cut whose rows are not all in the store.
@@ -104,7 +108,7 @@ impl Owed {
         }
         let mut credited = Table::new();
         credited.reserve(credits.len());
-        for (_, _, credit) in &credits {
+        for credit in credits.iter().map(|(_, _, credit)| credit).chain(&paid) {
             credited.insert(credit.payment, ());
         }
         Owed { epoch, batches, payments, credits, paid, fees, by_id, credited, unwritten: None }
@@ -155,7 +159,7 @@ impl Owed {
 
     /// The payments from other shards that it has consumed: source, number, credit.
     pub(crate) fn credits(&self) -> impl Iterator<Item = &(ShardAddress, u64, Credit)> {
-        self.credits.iter().filter(|(_, _, credit)| credit.is_payment())
+        self.credits.iter().filter(|(_, _, credit)| credit.has_money())
     }
 
     /// The payments of this shard's objects.
@@ -166,6 +170,10 @@ impl Owed {
     /// The fee account, if it has collected something.
     pub(crate) fn fee_account(&self) -> Option<Address> {
         self.fees.map(|(account, _)| account)
+    }
+
+    fn fees(&self) -> Option<Credit> {
+        self.fees.map(|(account, sum)| Credit::of_fees(account, self.epoch, sum))
     }
 
     fn position_of(&self, payment: &JoinedPayment) -> Option<(Digest, u16)> {
@@ -228,19 +236,24 @@ impl Owed {
                 add(Column::History, payment.payee.0, Row::Payee(number));
             }
         }
-        let credits = self.credits.iter().zip(0u32..).filter(|((_, _, credit), _)| credit.is_payment());
+        let credits = self.credits.iter().zip(0u32..).filter(|((_, _, credit), _)| credit.has_money());
         for (((_, _, credit), number), nth) in credits.zip(&mut received) {
             add(Column::Credited, credit.payment.0.0, Row::Credit(number));
             add(Column::History, credit.payee.0, Row::CreditPayee(number, nth));
         }
         for ((credit, number), nth) in self.paid.iter().zip(0u32..).zip(received) {
+            add(Column::Credited, credit.payment.0.0, Row::Sent(number));
+            if !credit.has_money() {
+                continue;
+            }
             add(Column::History, credit.payer.0, Row::ObjectPayer(number));
             if shard.contains(&credit.payee) {
                 add(Column::History, credit.payee.0, Row::ObjectPayee(number, nth));
             }
         }
-        if let Some(account) = self.fee_account() {
-            add(Column::History, account.0, Row::Fees);
+        if let Some(fees) = self.fees() {
+            add(Column::Credited, fees.payment.0.0, Row::FeesId);
+            add(Column::History, fees.payee.0, Row::Fees);
         }
         rows.sort_unstable_by_key(|(key, _)| std::cmp::Reverse(*key));
         rows
@@ -249,6 +262,7 @@ impl Owed {
     fn row(&self, row: Row) -> Option<Write> {
         let epoch = self.epoch;
         let history = |key, row: HistoryRow| archive::put(Column::History, key, &row);
+        let credited = |credit: &Credit| archive::put(Column::Credited, credit.payment.0.0.to_vec(), &epoch);
         let payment = |number: u32| {
             let payment = self.payments.get(number as usize)?;
             Some((payment, self.position_of(payment)?))
@@ -266,17 +280,16 @@ impl Owed {
                 let (payment, (batch, index)) = payment(number)?;
                 history(archive::received_key(&payment.payee, epoch, number.into()), HistoryRow::Payment(batch, index))
             }
-            Row::Credit(number) => {
-                let (source, number, credit) = self.credits.get(number as usize)?;
-                archive::put(Column::Credited, credit.payment.0.0.to_vec(), &(source, number, epoch))
-            }
+            Row::Credit(number) => credited(&self.credits.get(number as usize)?.2),
+            Row::Sent(number) => credited(self.paid.get(number as usize)?),
+            Row::FeesId => credited(&self.fees()?),
             Row::CreditPayee(number, nth) => {
                 let (source, number, credit) = self.credits.get(number as usize)?;
                 history(archive::received_key(&credit.payee, epoch, nth.into()), HistoryRow::Credit(*source, *number))
             }
             Row::ObjectPayer(number) => {
                 let credit = self.paid.get(number as usize)?;
-                // Not by its seq: a return has that of the original.
+                // Not by its seq: a reply has that of its message.
                 history(archive::paid_key(&credit.payer, epoch, Seq(number.into())), HistoryRow::Paid(credit.clone()))
             }
             Row::ObjectPayee(number, nth) => {
@@ -343,7 +356,7 @@ impl Index {
         })
     }
 
-    /// The epoch whose cut credited a payment from another shard, if that cut is not indexed yet.
+    /// The epoch whose cut has recorded a credit, if that cut is not indexed yet.
     pub(crate) fn credited_unindexed(&self, id: &PaymentId) -> Option<Epoch> {
         self.owed.iter().find(|owed| owed.credited.contains_key(id)).map(|owed| owed.epoch)
     }
@@ -371,15 +384,19 @@ impl Index {
     }
 }
 
-/// The payments of the cut of `epoch`, by slot. `None` if it had none, or nothing is kept of it any more. Cost: reads all batches that they are
-/// in.
+/// A slot, and the payment that has taken it.
+pub type SlotTaken = (Slot, PaymentId);
+
+/// The payments of the cut of `epoch` by slot, and the credits that it has recorded. `None` if it had neither, or nothing is kept of it any more.
+/// Cost: reads all batches that they are in.
 #[must_use]
-pub fn joined(reader: &dyn Reader, epoch: Epoch) -> Option<Vec<(Slot, PaymentId)>> {
+pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SlotTaken>, Vec<Credit>)> {
     let key = archive::epoch_key(epoch);
     // Looked at in the order in which a debt moves, so that none is missed on its way.
     let debt = [Column::Unindexed, Column::Indexed].into_iter().find_map(|column| reader.get(column, &key))?;
     let owed = Owed::read(&key, &debt, reader)?;
-    Some(owed.payments().iter().map(|payment| (payment.slot, payment.id)).collect())
+    let joined = owed.payments().iter().map(|payment| (payment.slot, payment.id)).collect();
+    Some((joined, recorded(epoch, &owed.credits, &owed.paid, owed.fees)))
 }
 
 #[cfg(test)]

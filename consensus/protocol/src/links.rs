@@ -304,7 +304,7 @@ impl Links {
         let inbox = self.inbox(cx, source);
         inbox.headers.insert(inbox.held.tip().count, (header.epoch, Stamp::new(header.lamport, header.dense)));
         store(cx, source, &inbox.held, tip, header.epoch);
-        for (_, credit, _) in inbox.held.from(tip).filter(|(_, credit, _)| credit.is_payment()) {
+        for (_, credit, _) in inbox.held.from(tip).filter(|(_, credit, _)| credit.has_money()) {
             cx.event(Event::Incoming { id: credit.payment, payee: credit.payee, amount: credit.amount });
         }
         true

@@ -202,10 +202,22 @@ pub struct Arrivals {
     pub joined: Vec<Joined>,
     /// Credits consumed with this cut: (source, number of the credit, credit).
     pub credited: Vec<(ShardAddress, u64, Credit)>,
-    /// Payments of this shard's objects, in the order of the log, and then those that the cut returns.
+    /// What this shard's objects have sent and the history records, in the order of the log, and then the cut's own refusals.
     pub paid: Vec<Credit>,
     /// The fee account and what it collects with this cut, unless that is nothing.
     pub fees: Option<(Address, Amount)>,
+}
+
+/// The credits that the history records with the cut of `epoch`. The other parameters are those of its [`Arrivals`].
+#[must_use]
+pub fn recorded(
+    epoch: Epoch,
+    credited: &[(ShardAddress, u64, Credit)],
+    paid: &[Credit],
+    fees: Option<(Address, Amount)>,
+) -> Vec<Credit> {
+    let credited = credited.iter().map(|(_, _, credit)| credit).filter(|credit| credit.is_recorded());
+    credited.chain(paid).cloned().chain(fees.map(|(account, sum)| Credit::of_fees(account, epoch, sum))).collect()
 }
 
 /// A shard's state at a cut, as its header commits to it.

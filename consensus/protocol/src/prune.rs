@@ -253,7 +253,7 @@ impl Pruner {
                     writes.push(archive::delete(Column::Outcome, id.0.0.to_vec()));
                     writes.push(archive::delete(Column::Outcome, archive::notes_key(&id)));
                 }
-                writes.extend(entry.iter().flat_map(archive::delete_object_log));
+                writes.extend(entry.iter().flat_map(|entry| archive::delete_object_log(reader, entry)));
                 bytes = bytes.saturating_add(value.len());
                 writes.push(archive::delete(Column::Entry, key));
             }

@@ -162,7 +162,7 @@ impl<L: Ledger> Replica<L> {
 
     /// Credits from other shards that are known and not consumed yet, for one payee.
     pub fn incoming<'a>(&'a self, payee: &'a Address) -> impl Iterator<Item = &'a Credit> + 'a {
-        self.parts.links.unconsumed().filter(move |credit| credit.payee == *payee && credit.is_payment())
+        self.parts.links.unconsumed().filter(move |credit| credit.payee == *payee && credit.has_money())
     }
 
     /// This replica's Lamport clock.

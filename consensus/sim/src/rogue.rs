@@ -7,6 +7,7 @@ use smt_ledger::objects::{built_in, registry_of};
 use smt_types::clock::MAX_TIME_US;
 use smt_types::credit::{Channel, Content, Credit, CreditBundle};
 use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
+use smt_types::payment::call_memo;
 use smt_types::{
     Address, Amount, Bounded, DenseTime, Domain, Epoch, Lamport, PaymentId, ReplicaIndex, Seq, ShardAddress, hash,
 };
@@ -64,9 +65,9 @@ impl Rogue {
         let amount = self.usual_or(random.between(1, 20), &[0, supply / 2, supply, u64::MAX / 2, u64::MAX], random);
         let content = match self.usual_or(0, &[1, 2, 3], random) {
             0 => Content::default(),
-            1 => Content::Returned(Bounded::default()),
-            2 => Content::Message(random.below(8) as u32, Bounded::default()),
-            _ => Content::Undelivered(random.pick(&[0, 1, u64::MAX])),
+            1 => Content::refusal("forged", ""),
+            2 => Content::Memo(call_memo(random.below(8) as u32, &[]).unwrap()),
+            _ => Content::Answer(Bounded::default()),
         };
         self.credits += 1;
         Credit {

@@ -5,9 +5,16 @@ use crate::shape::Shape;
 use ciborium::Value;
 use smt_ledger::objects::{LiveObjects, PART_BYTES, RegistryMethod, built_in, program_hash};
 use smt_types::Address;
+use smt_types::registry::RETRY;
 
 /// The compiled program. It is kept in the repository, so that a seed gives the same run with every compiler. `scripts/generate trader` renews it.
 pub const MODULE: &[u8] = include_bytes!("../trader.wasm");
+
+/// The method that takes numbered messages.
+pub const HEAR: u32 = 5;
+
+/// The method that takes the replies to them.
+pub const TOLD: u32 = 12;
 
 /// A method and its arguments.
 pub type Call = (u32, Vec<Value>);
@@ -65,7 +72,14 @@ pub fn object(traders: &[Address], shape: &Shape, random: &mut Random) -> Addres
 pub fn any(traders: &[Address], shape: &Shape, now: u64, random: &mut Random) -> Call {
     let how = random.below(10) as u8;
     let payee = if random.chance(700) { random.pick(&shape.owners).address } else { object(traders, shape, random) };
-    match random.below(8) {
+    match random.below(13) {
+        8 | 9 => {
+            let (other, back) = (object(traders, shape, random), random.below(6));
+            (13, vec![bytes(&other.0), random.between(1, 30).into(), how.into(), back.into()])
+        }
+        10 => (RETRY, vec![random.below(12).into()]),
+        11 if random.chance(500) => (16, vec![bytes(&random.pick(traders).0), random.between(2, 12).into()]),
+        11 => (17, Vec::new()),
         0..3 => (3, vec![bytes(&payee.0), random.between(1, 60).into(), how.into()]),
         3 | 4 => (4, vec![bytes(&random.pick(traders).0), how.into()]),
         5 if random.chance(300) => (8, vec![random.between(1, 900).into()]),
@@ -87,12 +101,15 @@ pub struct Counts {
     pub told: u64,
     pub heard: u64,
     pub faults: u64,
+    pub answered: u64,
+    pub refused: u64,
 }
 
 /// Asks a trader. `None` if it is not there.
 #[must_use]
 pub fn counts(live: &LiveObjects, trader: &Address) -> Option<Counts> {
     let answer = live.query(trader, 1, &[0x80], 0, None)?.outcome.unwrap();
-    let ([held, planned, rung, told, heard, faults], _): ([u64; 6], u64) = ciborium::from_reader(&*answer).unwrap();
-    Some(Counts { held, planned, rung, told, heard, faults })
+    let ([held, planned, rung, told, heard, faults, answered, refused], _): ([u64; 8], u64) =
+        ciborium::from_reader(&*answer).unwrap();
+    Some(Counts { held, planned, rung, told, heard, faults, answered, refused })
 }

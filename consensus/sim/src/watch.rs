@@ -64,8 +64,8 @@ macro_rules! hold {
 /// What a step has decided. Checked when its writes are durable.
 #[derive(Clone, Debug)]
 pub enum Fact {
-    /// A cut was executed, whose log has delivered so many arrivals.
-    Cut(Box<Decision>, usize),
+    /// A cut was executed.
+    Cut(Box<Decision>),
     /// Its header.
     Header(Box<StoredHeader>),
     /// An operation has run: key and value of its outcome, or of its notes.
@@ -77,7 +77,7 @@ impl Fact {
     #[must_use]
     pub fn is_in(&self, store: &Store) -> bool {
         let (column, key, bytes) = match self {
-            Fact::Cut(decision, _) => (Column::Cut, archive::epoch_key(decision.value.epoch), decision.to_bytes()),
+            Fact::Cut(decision) => (Column::Cut, archive::epoch_key(decision.value.epoch), decision.to_bytes()),
             Fact::Header(stored) => (Column::OwnHeader, archive::epoch_key(stored.header.epoch), stored.to_bytes()),
             Fact::Ran(id, record) => (Column::Outcome, id.clone(), record.clone()),
         };
@@ -88,16 +88,13 @@ impl Fact {
 /// Facts in a step's writes.
 #[must_use]
 pub fn facts(writes: &[Write]) -> Vec<Fact> {
-    let (mut found, mut delivered) = (Vec::new(), 0);
+    let mut found = Vec::new();
     for write in writes {
-        let Some(value) = &write.value else {
-            delivered += usize::from(objects::is_arrival(&write.key));
-            continue;
-        };
+        let Some(value) = &write.value else { continue };
         match write.column {
             Column::Cut => {
                 let decision = Decision::from_bytes(value, usize::MAX).ok();
-                found.extend(decision.map(|decision| Fact::Cut(Box::new(decision), std::mem::take(&mut delivered))));
+                found.extend(decision.map(|decision| Fact::Cut(Box::new(decision))));
             }
             Column::OwnHeader => {
                 found.extend(StoredHeader::from_bytes(value, usize::MAX).ok().map(|h| Fact::Header(Box::new(h))));
@@ -284,7 +281,7 @@ impl Watch {
     pub fn fact(&mut self, node: NodeId, fact: &Fact, store: &Store) -> Check {
         match fact {
             _ if self.liars.contains(&node) => Ok(()),
-            Fact::Cut(decision, delivered) => self.cut(node, decision, *delivered, store),
+            Fact::Cut(decision) => self.cut(node, decision, store),
             Fact::Header(stored) => self.header(node, stored),
             Fact::Ran(id, record) => self.outcome(node, id, record),
         }

@@ -1,4 +1,6 @@
 //! Credits: money and messages on their way to another shard, or to or from a shared object.
+//!
+//! A credit with a memo for an object is a *message*. It gets exactly one *reply*, which has the answer, or the refusal and the money.
 
 mod bundle;
 
@@ -6,38 +8,31 @@ pub use bundle::{ChainPart, CreditBundle, MAX_BUNDLE_CREDITS};
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
-use crate::payment::MAX_MEMO_BYTES;
-use crate::{Address, Amount, PaymentId, Seq};
+use crate::operation::MAX_FAILURE_BYTES;
+use crate::payment::{MAX_CALL_BYTES, MAX_SENT_BYTES, Memo, is_memo_for, read_call};
+use crate::{Address, Amount, Epoch, PaymentId, Seq};
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Most bytes of the arguments of a message between objects.
-pub const MAX_SENT_BYTES: usize = 1024;
-
 /// Longest credit, in bytes.
-pub const MAX_CREDIT_BYTES: usize = 32 + 8 + 32 + 32 + 8 + 1 + 4 + 4 + MAX_SENT_BYTES;
+pub const MAX_CREDIT_BYTES: usize = 32 + 8 + 32 + 32 + 8 + 1 + 4 + MAX_CALL_BYTES;
 
 /// What comes with a credit.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub enum Content {
-    /// The memo of a payment. Tag 0.
-    Memo(Bounded<u8, MAX_MEMO_BYTES>),
-    /// The memo of a payment that an object has not accepted: this credit returns it, and is never returned itself. The registry returns an
-    /// object's change in the same way. Tag 1.
-    Returned(Bounded<u8, MAX_MEMO_BYTES>),
-    /// A method of the payee, and its arguments. Both sides are objects, and the amount is 0. Tag 2.
-    Message(u32, Bounded<u8, MAX_SENT_BYTES>),
-    /// So many messages of the payee have come back without having run. No program is called for that, and it is never returned itself. Tag 3.
-    ///
-    /// Between shards it stands for one message, and the amount is 0. The payee's cut folds several into one, together with the amounts of
-    /// returned payments that find no room.
-    Undelivered(u64),
+    /// The memo of a payment, which may be a call. Tag 0.
+    Memo(Memo),
+    /// The reply to a message that has taken effect, with its method's answer. Only the registry adds money to it. Tag 1.
+    Answer(Bounded<u8, MAX_SENT_BYTES>),
+    /// The reply to a message that has had no effect, with a word for programs and a text for people, in UTF-8. It carries the whole amount
+    /// back. Tag 2.
+    Refusal(Bounded<u8, { MAX_FAILURE_BYTES / 4 }>, Bounded<u8, MAX_FAILURE_BYTES>),
 }
 
 impl Content {
-    /// What its sender pays beside the amount, where a payment costs `fee`. Returned payments and messages are free.
+    /// A refusal with these texts.
     #[must_use]
-    pub fn fee(&self, fee: Amount) -> Amount {
-        if matches!(self, Content::Memo(_)) { fee } else { Amount::ZERO }
+    pub fn refusal(kind: &str, text: &str) -> Content {
+        Content::Refusal(Bounded::truncated(kind.into()), Bounded::truncated(text.into()))
     }
 }
 
@@ -48,12 +43,12 @@ impl Default for Content {
 }
 
 /// One credit. Those to another shard are numbered 0, 1, 2, … per destination. Within a cut, signed payments come first, in (payer, seq) order.
-/// Those of objects follow in the order of the log, and then what the cut itself returns.
+/// Those of objects follow in the order of the log, and then the replies to what the cut itself refuses.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Credit {
     /// The paying account, in the issuing shard.
     pub payer: Address,
-    /// The payer's payment number. A return keeps that of the original.
+    /// The payer's payment number. A reply keeps that of its message.
     pub seq: Seq,
     /// The payment.
     pub payment: PaymentId,
@@ -61,51 +56,91 @@ pub struct Credit {
     pub payee: Address,
     /// Base units.
     pub amount: Amount,
-    /// Memo or message.
+    /// The memo, or the outcome that a reply reports.
     pub content: Content,
 }
 
 impl Credit {
-    /// The memo of a payment; `None` for a message.
+    /// The fees of a cut, as a credit from the fee account to itself. Its id is that of no object's message, because the account is a key's.
+    #[must_use]
+    pub fn of_fees(account: Address, epoch: Epoch, amount: Amount) -> Credit {
+        let (seq, content) = (Seq(epoch.0), Content::default());
+        Credit { payer: account, seq, payment: PaymentId::of_message(&account, seq), payee: account, amount, content }
+    }
+
+    /// Its memo; `None` for a reply.
     #[must_use]
     pub fn memo(&self) -> Option<&[u8]> {
+        if let Content::Memo(memo) = &self.content { Some(memo) } else { None }
+    }
+
+    /// The method that it calls, and the arguments.
+    #[must_use]
+    pub fn call(&self) -> Option<(u32, &[u8])> {
+        self.memo().filter(|_| self.payee.is_object()).and_then(read_call)
+    }
+
+    /// What a reply reports: the answer, or the kind and the text of the refusal. `None` if this is no reply.
+    #[must_use]
+    pub fn outcome(&self) -> Option<Result<&[u8], (String, String)>> {
+        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         match &self.content {
-            Content::Memo(memo) | Content::Returned(memo) => Some(memo),
-            Content::Message(..) | Content::Undelivered(_) => None,
+            Content::Memo(_) => None,
+            Content::Answer(answer) => Some(Ok(answer)),
+            Content::Refusal(kind, why) => Some(Err((text(kind), text(why)))),
         }
     }
 
-    /// Whether it is a payment, and no message.
+    /// Whether it is a reply. A reply gets no reply itself, so nothing goes back and forth.
     #[must_use]
-    pub fn is_payment(&self) -> bool {
-        self.memo().is_some()
+    pub fn is_reply(&self) -> bool {
+        self.memo().is_none()
     }
 
-    /// Whether an honest shard could have made it: messages and their returns pass between objects, one at a time and without money.
+    /// Whether it carries money.
+    #[must_use]
+    pub fn has_money(&self) -> bool {
+        self.amount != Amount::ZERO
+    }
+
+    /// Whether it has to reach its payee. A reply without money to a key does not: the key finds it in the history of the object's shard.
+    #[must_use]
+    pub fn travels(&self) -> bool {
+        self.has_money() || self.payee.is_object()
+    }
+
+    /// Whether the history has a leaf for it. What objects tell each other without money has none, because anybody may ask for a receipt.
+    #[must_use]
+    pub fn is_recorded(&self) -> bool {
+        self.has_money() || !self.payee.is_object()
+    }
+
+    /// What its sender pays beside the amount, where a payment costs `fee`. Replies, and messages without money, are free.
+    #[must_use]
+    pub fn fee(&self, fee: Amount) -> Amount {
+        if self.has_money() && !self.is_reply() { fee } else { Amount::ZERO }
+    }
+
+    /// Whether an honest shard could have sent it to another one.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
-        let is_message = matches!(self.content, Content::Message(..) | Content::Undelivered(1));
-        self.is_payment()
-            || (is_message && self.amount == Amount::ZERO && self.payer.is_object() && self.payee.is_object())
+        match self.memo() {
+            Some(memo) if self.has_money() => is_memo_for(&self.payee, memo),
+            Some(_) => self.payer.is_object() && self.call().is_some(),
+            None => self.payer.is_object() && self.travels(),
+        }
     }
 
-    /// The credit that takes this one back to its payer. `None` if it is a return itself, so nothing goes back and forth.
+    /// The reply to this message. Its id follows from the message's, so the payee needs no counter, and need not even exist.
     #[must_use]
-    pub fn returned(&self) -> Option<Credit> {
-        let content = match &self.content {
-            Content::Memo(memo) => Content::Returned(memo.clone()),
-            Content::Message(..) => Content::Undelivered(1),
-            Content::Returned(_) | Content::Undelivered(_) => return None,
-        };
-        Some(self.passed_on(self.payer, content))
+    pub fn reply(&self, amount: Amount, content: Content) -> Credit {
+        Credit { payer: self.payee, seq: self.seq, payment: self.payment.reply(), payee: self.payer, amount, content }
     }
 
-    /// The credit with which the payee passes this one on. Its id is H(ObjectPayment, this id), so the payee needs no counter, and need not
-    /// even exist. Other ids in that domain hash 40 bytes.
+    /// The reply that refuses this message, and takes its money back.
     #[must_use]
-    pub fn passed_on(&self, payee: Address, content: Content) -> Credit {
-        let payment = PaymentId(hash::hash_of(Domain::ObjectPayment, &self.payment));
-        Credit { payer: self.payee, seq: self.seq, payment, payee, amount: self.amount, content }
+    pub fn refused(&self, kind: &str, text: &str) -> Credit {
+        self.reply(self.amount, Content::refusal(kind, text))
     }
 }
 

@@ -6,7 +6,7 @@ use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
 use crate::crypto::{Field, poseidon};
 use crate::hash::{self, Digest, Domain};
 use crate::limits::OutOfRange;
-use crate::{Address, Amount, Canonical, Limits, NetworkId, NetworkKind, ReplicaKeys, Rules, ShardAddress};
+use crate::{Address, Amount, Canonical, Currency, Limits, NetworkId, NetworkKind, ReplicaKeys, Rules, ShardAddress};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::io;
 
@@ -72,7 +72,7 @@ pub enum Purpose {
     Test(Option<Box<VerifyingKeys>>),
 }
 
-/// Who may see the state of objects. It ends the genesis file: the byte 1 for a closed network, and nothing for an open one.
+/// Who may see the state of objects. In the genesis file it is the byte 1 for a closed network, and nothing for an open one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Access {
     /// Everybody.
@@ -99,19 +99,8 @@ impl BorshSerialize for Access {
     }
 }
 
-impl BorshDeserialize for Access {
-    fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Access> {
-        let mut byte = [0];
-        match (reader.read(&mut byte)?, byte) {
-            (0, _) => Ok(Access::Open),
-            (_, [1]) => Ok(Access::Closed),
-            _ => Err(crate::codec::invalid("only the byte 1 may follow the fee accounts")),
-        }
-    }
-}
-
 /// The genesis file's content; the file is its canonical bytes.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
 pub struct Genesis {
     /// The network's number.
     pub network: NetworkId,
@@ -135,6 +124,37 @@ pub struct Genesis {
     pub fee_accounts: Bounded<Address, 19_683>,
     /// Whether the network is open or closed.
     pub access: Access,
+    /// The name and decimals of its money, if it has them. They end the file, after the byte 2.
+    #[borsh(serialize_with = "write_currency")]
+    pub currency: Option<Currency>,
+}
+
+fn write_currency<W: io::Write>(currency: &Option<Currency>, writer: &mut W) -> io::Result<()> {
+    currency.map_or(Ok(()), |currency| (2u8, currency).serialize(writer))
+}
+
+impl BorshDeserialize for Genesis {
+    fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Genesis> {
+        let (network, purpose, level, epoch_ms, committees, accounts, faucets, rules, limits, fee_accounts) =
+            BorshDeserialize::deserialize_reader(reader)?;
+        let mut next_tag = || {
+            let mut tag = [0];
+            reader.read(&mut tag).map(|count| (count == 1).then_some(tag))
+        };
+        let (access, tag) = match next_tag()? {
+            Some([1]) => (Access::Closed, next_tag()?),
+            tag => (Access::Open, tag),
+        };
+        let currency = match tag {
+            None => None,
+            Some([2]) => Some(Currency::deserialize_reader(reader)?),
+            Some(_) => {
+                return Err(crate::codec::invalid("only the access and the currency may follow the fee accounts"));
+            }
+        };
+        let simplest = Genesis::development(network, level, committees, accounts);
+        Ok(Genesis { purpose, epoch_ms, faucets, rules, limits, fee_accounts, access, currency, ..simplest })
+    }
 }
 
 /// Why a genesis is refused.
@@ -208,6 +228,7 @@ impl Genesis {
             limits: Limits::DEVELOPMENT,
             fee_accounts: Bounded::default(),
             access: Access::Open,
+            currency: None,
         }
     }
 
@@ -362,6 +383,25 @@ fn can_collect(shard: ShardAddress, address: &Address) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_end_of_a_genesis_file_has_one_form() {
+        let base = Genesis::development(NetworkId(7), 0, Bounded::default(), Bounded::default());
+        let read = |end: &[u8]| Genesis::from_bytes(&[base.to_bytes().as_slice(), end].concat(), MAX_GENESIS_BYTES);
+        let (closed, named) = (b"\x01".as_slice(), b"\x02\x02\0\0\0Au\x06".as_slice());
+        for (access, first) in [(Access::Open, [].as_slice()), (Access::Closed, closed)] {
+            for (currency, second) in [(None, [].as_slice()), ("Au:6".parse().ok(), named)] {
+                let (genesis, end) = (Genesis { access, currency, ..base.clone() }, [first, second].concat());
+                assert!(genesis.to_bytes().ends_with(&end));
+                assert_eq!(read(&end), Ok(genesis));
+            }
+        }
+        let invalid: [&[u8]; 4] = [b"\0", b"\x02", b"\x02\0\0\0\0\x06", b"\x02\x02\0\0\0A\0\x06"];
+        let misplaced = [[closed, closed], [named, closed], [named, named]].map(|parts| parts.concat());
+        for end in invalid.map(<[u8]>::to_vec).iter().chain(&misplaced) {
+            assert!(read(end).is_err(), "{end:?}");
+        }
+    }
 
     #[test]
     fn a_genesis_with_unknown_rules_is_refused() {

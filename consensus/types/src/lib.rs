@@ -7,6 +7,7 @@
 //! | [`crypto`] | hashes, canonical codec, keys, signatures, addresses |
 //! | [`ids`], [`amount`], [`clock`] | newtypes for values that must not be swapped |
 //! | [`committee`], [`genesis`], [`limits`] | who may sign for a shard, where the network starts, and its bounds and prices |
+//! | [`currency`] | the name and decimals with which money is shown |
 //! | [`kind`] | development networks, test networks and networks of value |
 //! | [`payment`], [`batch`], [`vote`], [`receipt`] | certification |
 //! | [`report`], [`cut`], [`header`], [`credit`] | epoch cut, snapshot header, payments between shards |
@@ -28,6 +29,7 @@ pub mod claim;
 pub mod clock;
 pub mod committee;
 pub mod credit;
+pub mod currency;
 pub mod cut;
 pub mod evidence;
 pub mod genesis;
@@ -55,6 +57,7 @@ pub use batch::{Batch, BatchHeader};
 pub use bitmap::Bitmap;
 pub use clock::{DenseTime, HybridClock, Lamport};
 pub use committee::{Committee, ReplicaKeys};
+pub use currency::Currency;
 pub use cut::CutValue;
 pub use genesis::{Access, Genesis, Purpose};
 pub use header::SnapshotHeader;

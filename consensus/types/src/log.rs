@@ -55,7 +55,8 @@ pub fn position_of(ordinal: u64) -> (u64, u16) {
 pub enum Item {
     /// An operation. Tag 0.
     Operation(SignedOperation),
-    /// Moves payments and messages that cuts have brought for objects into the queues of these objects, or returns them. Tag 1.
+    /// Moves payments and messages that cuts have brought for objects into the queues of these objects, or returns them. It also returns
+    /// those that have waited too long in a queue. Tag 1.
     Deliver {
         /// The last of those cuts. A replica must have executed it before it votes for the entry or runs it.
         epoch: Epoch,

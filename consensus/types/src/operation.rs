@@ -146,38 +146,61 @@ pub struct Failure {
     pub text: String,
 }
 
+impl Failure {
+    /// The word by which programs and receipts know it.
+    #[must_use]
+    pub fn word(&self) -> &str {
+        match self.cause {
+            Cause::Refused => &self.kind,
+            Cause::UnknownMethod => "unknown_method",
+            Cause::InvalidArguments => "invalid_arguments",
+            Cause::OutOfFuel => "out_of_fuel",
+            Cause::Panicked => "panicked",
+            Cause::Trapped => "trapped",
+            Cause::Upgrading => "upgrading",
+        }
+    }
+}
+
+/// An event: the object that has emitted it, its name, and its value.
+pub type Event = (Address, String, Vec<u8>);
+
 /// What came of an operation: the answer of its method, or why it failed.
 pub type Outcome = Result<Vec<u8>, Failure>;
 
-/// What is kept of an operation beside its outcome, for clients. The history does not commit to it.
+/// What is kept of an operation beside its outcome, for clients. The history commits only to the events.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Notes {
-    /// Events for clients that follow the object: the object that has emitted one, its name, its value.
-    pub events: Vec<(Address, String, Vec<u8>)>,
+    /// Events for clients that follow the objects.
+    pub events: Vec<Event>,
+    /// The first nested call of each other object. The operation is listed under these objects too.
+    pub calls: Vec<NestedCall>,
     /// Lines for people.
     pub log: String,
-    /// Payments and messages that it has sent, in order.
+    /// Payments, messages and replies that it has sent, in order.
     pub sent: Vec<Credit>,
     /// What was called, if it came from the object's queue.
     pub due: Option<DueCall>,
 }
 
+/// A call within an operation that has succeeded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
+pub struct NestedCall {
+    /// The object that was called.
+    pub object: Address,
+    /// Who has called it.
+    pub caller: Address,
+    /// The method's id.
+    pub method: u32,
+}
+
 /// A call that nobody has signed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct DueCall {
-    /// The payment or message that has caused it. `None` if the object has scheduled it.
+    /// The message or reply that has caused it. `None` if the object has scheduled it.
     pub credit: Option<Credit>,
-    /// The method's id. 0 for a payment to an object without a receiver.
+    /// The method's id. 0 if the program has none for this payment or reply.
     pub method: u32,
     /// The arguments.
     pub arguments: Vec<u8>,
-}
-
-/// Hash of an outcome, which the history commits to. Texts for people are not in it.
-#[must_use]
-pub fn outcome_digest(outcome: &Outcome) -> Digest {
-    match outcome {
-        Ok(answer) => hash::hash_of(Domain::Outcome, &(0u8, answer)),
-        Err(Failure { cause, kind, .. }) => hash::hash_of(Domain::Outcome, &(1u8, cause, kind)),
-    }
 }

@@ -21,9 +21,14 @@ const BLOCK: usize = 8;
 /// A shorter copy would save less than its step and the next insertion cost.
 const COPY_MIN: usize = 16;
 
+/// The bit of a frame's first number that holds [`Frame::has_more`].
+const MORE: u64 = 1 << 63;
+
 /// A binary WebSocket message of topic `answer`: these fields in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Frame<'a> {
+    /// Whether the next notification belongs to the same change. It takes the highest bit of the id.
+    pub has_more: bool,
     /// Id of the subscription.
     pub subscription: u64,
     /// The state includes all operations up to this ordinal.
@@ -38,13 +43,15 @@ impl Frame<'_> {
     pub fn parse(message: &[u8]) -> Option<Frame<'_>> {
         let (subscription, rest) = message.split_first_chunk()?;
         let (ordinal, patch) = rest.split_first_chunk()?;
-        Some(Frame { subscription: u64::from_be_bytes(*subscription), ordinal: u64::from_be_bytes(*ordinal), patch })
+        let (first, ordinal) = (u64::from_be_bytes(*subscription), u64::from_be_bytes(*ordinal));
+        Some(Frame { has_more: first & MORE != 0, subscription: first & !MORE, ordinal, patch })
     }
 
     /// The message.
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
-        [&self.subscription.to_be_bytes(), &self.ordinal.to_be_bytes(), self.patch].concat()
+        let first = if self.has_more { self.subscription | MORE } else { self.subscription };
+        [&first.to_be_bytes(), &self.ordinal.to_be_bytes(), self.patch].concat()
     }
 }
 
@@ -148,6 +155,8 @@ mod tests {
         let frame = Frame::parse(message).unwrap();
         assert_eq!((frame.subscription, frame.ordinal, frame.to_bytes()), (7, 256, message.to_vec()));
         assert_eq!(apply(b"abcd", frame.patch).unwrap(), b"bc!");
+        let (early, bytes) = (Frame { has_more: true, ..frame }, [&[0x80], &message[1..]].concat());
+        assert!(!frame.has_more && Frame::parse(&bytes) == Some(early) && early.to_bytes() == bytes);
     }
 
     #[test]

@@ -5,10 +5,12 @@
 //! | [`AccountProof`] | an account's balance and next seq, or its absence |
 //! | [`ObjectProof`] | a value of an object's state, or its absence |
 //! | [`SeqProof`] | what took a payer's seq |
+//! | [`HistoryReceipt`] | a credit, the outcome of a message, or the outcome and the events of an operation; it includes its header |
 //!
 //! `smt-ledger` builds them, and its documentation describes the tries that they lead through.
 
 mod entry;
+mod record;
 mod seq;
 mod state;
 
@@ -16,5 +18,6 @@ pub use entry::{
     AccountProof, AccountProofError, MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES, MAX_VALUE_BYTES, ObjectProof,
     VerifiedAccount, row_key, trie_key, value_digest,
 };
+pub use record::{HistoryReceipt, HistoryReceiptError, MAX_HISTORY_RECEIPT_BYTES, RECORD_LEAF, RanOperation, Record};
 pub use seq::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key};
 pub use state::{ACCOUNT_BYTES, Account, StateParts};

@@ -10,7 +10,10 @@ pub const MAX_MODULE_BYTES: usize = 512 << 10;
 /// Bytes of a part of a module: what fits an operation.
 pub const PART_BYTES: usize = 64_000;
 
-/// Methods of the registry.
+/// The method of every object that runs a failed reply again. Its argument is the number of the pending message. Anybody may call it.
+pub const RETRY: u32 = 0xFFFF_FF20;
+
+/// Methods of the registry. An object that owns others manages them with messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u32)]
 pub enum RegistryMethod {
@@ -18,8 +21,9 @@ pub enum RegistryMethod {
     Upload = 1,
     /// `publish(program, parts)`.
     Publish = 2,
-    /// `create(program)`, or `create(program, arguments)` with the bytes of the CBOR array for `init`: answers the object's address. With
-    /// prices, it moves the units that the object needs from the caller's quota. Programs may call this method, and no other.
+    /// `create(program)`, `create(program, arguments)` with the bytes of the CBOR array for `init`, or `create(program, arguments, near)` with
+    /// an address whose family the object joins. It answers the object's address. With prices, it moves the units that the object needs from the
+    /// caller's quota. A program may `call` this method, and no other.
     Create = 3,
     /// `upgrade(object, program)`.
     Upgrade = 4,
@@ -35,6 +39,8 @@ pub enum RegistryMethod {
     Remove = 9,
     /// `remove_program(program)`: deletes the caller's parts of a program, and the program if the caller has published it.
     RemoveProgram = 10,
+    /// `hand_over(object, owner)`: gives an object to another key, or to an object of its family.
+    HandOver = 12,
 }
 
 /// The hash that names a program.

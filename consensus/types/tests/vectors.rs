@@ -12,7 +12,7 @@ use smt_types::crypto::{Field, JubSecretKey, SecretKey};
 use smt_types::cut::Phase;
 use smt_types::header::CertifiedHeader;
 use smt_types::log::{Entry, LogVote};
-use smt_types::operation::{Cause, Failure, MAX_OPERATION_BYTES, outcome_digest};
+use smt_types::operation::{Cause, Failure, MAX_OPERATION_BYTES};
 use smt_types::receipt::{AppliedPart, MAX_RECEIPT_BYTES, ReceiptError};
 use smt_types::vote::{Applied, Vote};
 use smt_types::*;
@@ -255,9 +255,24 @@ fn log_records() {
     assert_eq!(vote.digest().to_hex(), text(&row["vote"], "digest"));
     assert_eq!((vote.point.entry, vote.phase, vote.replica), (header.digest(), Phase::Commit, ReplicaIndex(1)));
     assert!(keys.ed25519.verify(vote.digest().as_bytes(), &vote.signature));
-    let refusal = Failure { cause: Cause::Refused, kind: "not_a_number".into(), text: "any text".into() };
-    let outcomes = [Ok(vec![0xf6]), Err(refusal)].map(|outcome| outcome_digest(&outcome).to_hex());
-    assert!(rows(row, "outcomes").iter().eq(outcomes.iter()));
+}
+
+#[test]
+fn history_records() {
+    use smt_types::credit::{Content, Credit};
+    use smt_types::proof::Record;
+    let ([payer, payee], seq) = ([1, 2].map(|byte| Address::of_object([byte; 32])), Seq(5));
+    let content = Content::Memo(smt_types::payment::call_memo(2, &[0x81, 7]).unwrap());
+    let message =
+        Credit { payer, seq, payment: PaymentId::of_message(&payer, seq), payee, amount: Amount(100), content };
+    let answer = message.reply(Amount::ZERO, Content::Answer(Bounded::truncated(vec![0xf6])));
+    let credits = [message.clone(), answer, message.refused("sold_out", "too late")].map(Record::Credit);
+    let failure = Failure { cause: Cause::Refused, kind: "sold_out".into(), text: "any text".into() };
+    let (id, events) = (OperationId(Digest([3; 32])), [(payer, "sold".to_owned(), vec![7])]);
+    let operations =
+        [Record::of_operation(id, 77, &Ok(vec![0xf6]), &events), Record::of_operation(id, 77, &Err(failure), &[])];
+    let keys: Vec<String> = credits.iter().chain(&operations).map(|record| Digest(record.key()).to_hex()).collect();
+    assert!(rows(&read()["log"], "records").iter().eq(keys.iter()));
 }
 
 /// Decodes every change of one byte: what is accepted must encode to the bytes it came from.

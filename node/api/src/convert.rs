@@ -4,7 +4,7 @@ use crate::error::{ErrorKind, RpcError};
 use crate::wire::{AddressText, Hex32, HexBytes, ShardWord};
 use smt_types::address::{AddressError, Hrp};
 use smt_types::header::HeaderSignature;
-use smt_types::payment::{FormError, MAX_MEMO_BYTES, MAX_PAYMENT_BYTES};
+use smt_types::payment::{FormError, MAX_CALL_BYTES, MAX_MEMO_BYTES, MAX_PAYMENT_BYTES};
 use smt_types::seat::MAX_HAND_OVER_BYTES;
 use smt_types::{
     Address, Canonical, DecodeError, Digest, HandOver, JubSignature, NetworkId, PaymentId, ReplicaIndex, ShardAddress,
@@ -22,7 +22,7 @@ pub fn signed_payment(bytes: &HexBytes) -> Result<SignedPayment, RpcError> {
     let memo =
         bytes.0.get(MEMO_LENGTH_OFFSET..).and_then(|rest| rest.first_chunk::<4>()).map(|b| u32::from_le_bytes(*b));
     if let Some(memo) = memo.and_then(|length| usize::try_from(length).ok())
-        && memo > MAX_MEMO_BYTES
+        && memo > MAX_CALL_BYTES
         && memo <= bytes.0.len()
     {
         return Err(RpcError::from(FormError::MemoTooLong(memo)).with("max", MAX_MEMO_BYTES));
@@ -179,7 +179,7 @@ mod tests {
         assert_eq!(kind_of([good.clone(), vec![0]].concat()), ErrorKind::BadEncoding);
         let mut long_memo = good.clone();
         let memo_end = MEMO_LENGTH_OFFSET + 4 + vector::MEMO.len();
-        long_memo.splice(MEMO_LENGTH_OFFSET..memo_end, [65, 0, 0, 0].into_iter().chain([b'x'; 65]));
+        long_memo.splice(MEMO_LENGTH_OFFSET..memo_end, 1030u32.to_le_bytes().into_iter().chain([b'x'; 1030]));
         assert_eq!(kind_of(long_memo), ErrorKind::MemoTooLong);
         let mut weak = good;
         weak[4..36].fill(0);

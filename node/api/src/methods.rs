@@ -218,6 +218,11 @@ macro_rules! for_each_method {
                     schema::ById => schema::ReceiptReply,
                     Read, Anyone, 2, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, ShardUnavailable],
                     "The receipt of a final payment. It can be verified offline with the committee in the genesis.";
+                "smt_getPayerReceipts", GetPayerReceipts, get_payer_receipts, Live(address), Followers, Past,
+                    schema::PayerReceiptsQuery => schema::PayerReceipts,
+                    Read, Anyone, 50, None, &[BadAddress, WrongPrefix, Pruned, NotYet, ShardUnavailable],
+                    "Proves what became of a payer's seqs, newest first and in pages: each has a receipt, or a proof that it is void. A wallet \
+             searches them for an idempotency key that another device has used.";
                 "smt_getProof", GetProof, get_proof, Cuts(address), Followers, Past,
                     schema::ByAddress => schema::Proof,
                     Read, Anyone, 5, None, &[BadAddress, WrongPrefix, NotYet, ShardUnavailable],
@@ -292,6 +297,16 @@ macro_rules! for_each_method {
                     Read, Anyone, 20, None, &[UnknownTransaction, Pruned, NotYet, ShardUnavailable],
                     "Proves what consumed the seq of a payment (the payment itself, another one, or nothing) with the newest certified header \
              of the payer's shard. A wallet signs a payment again only if this proves that the first one will never be applied.";
+                "smt_getOutcome", GetOutcome, get_outcome, Custom, Followers, Past,
+                    schema::OutcomeQuery => schema::MessageOutcome,
+                    Read, Anyone, 20, None, &[BadAddress, WrongPrefix, Pruned, NotYet, ShardUnavailable],
+                    "Waits for the outcome of a payment to an object, which comes two or three epochs after the payment is final: the \
+             method's answer, or the refusal with which the money goes back. The node cannot tell an unknown id from one that is still on its way.";
+                "smt_getHistoryReceipt", GetHistoryReceipt, get_history_receipt, Cuts(address), Followers, Past,
+                    schema::RecordQuery => schema::ReceiptReply,
+                    Read, Anyone, 20, None, &[BadAddress, WrongPrefix, Pruned, NotYet, ShardUnavailable],
+                    "The [history receipt](formats.md#history-receipt) of an object's payment, of a reply, of a credit from another shard, of a \
+             cut's fees, or of an operation's outcome and events. It can be verified offline. A closed network gives none for operations.";
                 "smt_getLink", GetLink, get_link, Custom, Followers, Past,
                     schema::LinkQuery => schema::Link,
                     Read, Anyone, 20, None, &[UnknownShard, NotYet, Pruned, ShardUnavailable],

@@ -15,6 +15,7 @@ mod login;
 mod objects;
 mod rules;
 mod seats;
+mod seqs;
 mod storage;
 
 pub use activity::{
@@ -32,13 +33,14 @@ pub use kind::NetworkKind;
 pub use limits::{LimitsInfo, PricesInfo};
 pub use login::{LoginChallenge, WILL_BYTES_MAX, WILLS_MAX, Will, WillCount};
 pub use objects::{
-    AnswerEvent, ENTRIES_LIMIT_MAX, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent, ObjectInfo, ObjectProofQuery,
-    ObjectQuery, ObjectState, ObjectStateQuery, OperationQuery, OperationRecord, OperationResult, Operations,
-    OperationsQuery, OrdinalQuery, Origin, ProgramQuery, ProgramReply, ReadMode, ReadObject, ReplayQuery, Replayed,
-    SCHEDULED_LISTED_MAX, ScheduleError, ScheduledCall, ScheduledCalls, Sent, ShardTime, StateEntry, SubmitOperation,
-    Touched,
+    AnswerEvent, ENTRIES_LIMIT_MAX, FailedReply, MessageOutcome, OPERATIONS_LIMIT_MAX, ObjectAnswer, ObjectEvent,
+    ObjectInfo, ObjectProofQuery, ObjectQuery, ObjectState, ObjectStateQuery, OperationQuery, OperationRecord,
+    OperationResult, Operations, OperationsQuery, OrdinalQuery, Origin, OutcomeQuery, ProgramQuery, ProgramReply,
+    ReadMode, ReadObject, RecordQuery, Refusal, ReplayQuery, Replayed, SCHEDULED_LISTED_MAX, ScheduleError,
+    ScheduledCall, ScheduledCalls, Sent, ShardTime, StateEntry, SubmitOperation, Touched,
 };
 pub use seats::{Change, OwnApproval, Seat, SeatCandidate, Seats};
+pub use seqs::{PayerReceipts, PayerReceiptsQuery, RECEIPTS_LIMIT_MAX};
 pub use storage::{QUOTA_PROGRAMS_MAX, QuotaInfo};
 
 use crate::describe::{inline_schema, names};
@@ -441,13 +443,16 @@ pub struct HistoryEntry {
     pub seq: Decimal<u64>,
     /// The stage on the account's side.
     pub stage: Stage,
-    /// The memo.
+    /// The memo, which may be a [call](formats.md#payment).
     pub memo: HexBytes,
-    /// True if it returns a payment that an object has not accepted. The memo is then that of the refused payment.
+    /// True if it is an object's reply that brings money back. It has the seq of the payment that it answers, and no memo.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub returned: Option<bool>,
-    /// True if it is no payment, but the sum of the fees that a fee account has collected in `epoch`. The id is then zeros, and the
-    /// counterparty is the account itself.
+    /// Why the object has refused that payment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<Refusal>,
+    /// True if it is no payment, but the sum of the fees that a fee account has collected in `epoch`. The counterparty is then the account
+    /// itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub collected: Option<bool>,
     /// Epoch of the account's shard that has the payment.
@@ -827,6 +832,9 @@ pub struct GenesisReply {
     pub level: u8,
     /// Total supply in base units.
     pub supply: Decimal<u128>,
+    /// The name and decimals of money, such as `GOLD:6`, if the genesis file has them. Amounts in this API are always base units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub currency: Option<String>,
     /// The committees of `triangle`, in shard order. The file has all.
     pub shards: Vec<GenesisShard>,
     /// Digest of the genesis file, domain `GenesisFile`.
@@ -1031,6 +1039,9 @@ pub struct Notification {
     /// more events can come) or `stopping`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub closed: Option<String>,
+    /// For topic `answer`: `true` if the next notification belongs to [the same change](rpc-methods.md#answers-that-change-together).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub more: Option<bool>,
 }
 
 /// Version of the OpenRPC specification the document follows.

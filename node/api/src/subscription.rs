@@ -6,6 +6,7 @@ use crate::error::RpcError;
 use crate::memory::{Charge, Share};
 use crate::schema::Event;
 use std::collections::VecDeque;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
 use tokio::sync::Notify;
@@ -13,12 +14,44 @@ use tokio::sync::Notify;
 /// An answer of a watched getter.
 #[derive(Debug)]
 pub struct Version {
-    /// Counts the answers of its watch.
+    /// Versions with the same number have the same answer.
     pub number: u64,
     /// The answer.
     pub outcome: Result<Vec<u8>, RpcError>,
-    /// Turns the answer with the previous number into this one.
-    pub patch: Option<Vec<u8>>,
+    /// The number of an earlier answer, and the patch that turns it into this one.
+    pub patch: Option<(u64, Vec<u8>)>,
+}
+
+impl Version {
+    /// An answer with a new number and no patch.
+    #[must_use]
+    pub fn new(outcome: Result<Vec<u8>, RpcError>) -> Version {
+        static ISSUED: AtomicU64 = AtomicU64::new(0);
+        Version { number: ISSUED.fetch_add(1, Ordering::Relaxed), outcome, patch: None }
+    }
+
+    /// The most memory that it takes, about. A patch is at most as long as the answer.
+    #[must_use]
+    pub fn bytes(&self) -> usize {
+        self.outcome.as_ref().map_or_else(|error| error.message.len(), Vec::len).saturating_mul(2)
+    }
+}
+
+/// What the subscriptions of one connection share. The connection takes no answers while somebody else holds its lock.
+#[derive(Clone, Debug, Default)]
+pub struct Outlet(Arc<Mutex<()>>);
+
+impl Outlet {
+    /// Differs from that of every other outlet that exists.
+    #[must_use]
+    pub fn id(&self) -> usize {
+        Arc::as_ptr(&self.0).addr()
+    }
+
+    /// The answers that are sent under one lock reach the client as one change. Ending a subscription takes the lock too.
+    pub fn lock(&self) -> MutexGuard<'_, ()> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }
 
 /// What a connection sends next for a subscription.
@@ -51,6 +84,7 @@ struct Sender {
 struct Queue {
     state: Mutex<State>,
     capacity: usize,
+    outlet: Outlet,
     /// Signals that a full queue has room again, or has ended.
     senders: Notify,
 }
@@ -87,6 +121,7 @@ impl Queue {
     }
 
     fn end(&self, reason: &'static str) {
+        let _together = self.outlet.lock();
         // Nobody would be charged for the answer any more.
         self.update(|state| (state.end, state.answer) = (Some(reason), None));
     }
@@ -104,9 +139,16 @@ impl Queue {
 
 impl EventSink {
     /// A queue for at most `capacity` events, and as many bytes as `memory` permits.
-    pub fn new(capacity: usize, memory: Share) -> (EventSink, EventSource) {
-        let queue = Arc::new(Queue { state: Mutex::default(), capacity: capacity.max(1), senders: Notify::new() });
+    pub fn new(capacity: usize, memory: Share, outlet: Outlet) -> (EventSink, EventSource) {
+        let (state, senders) = Default::default();
+        let queue = Arc::new(Queue { state, capacity: capacity.max(1), outlet, senders });
         (EventSink(Arc::new(Sender { queue: queue.clone(), memory })), EventSource(queue))
+    }
+
+    /// The outlet of its connection.
+    #[must_use]
+    pub fn outlet(&self) -> &Outlet {
+        &self.0.queue.outlet
     }
 
     /// Queues an event. Returns `false` if the subscription has ended (unsubscribed, disconnected or queue full): then

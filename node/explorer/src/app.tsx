@@ -15,8 +15,8 @@ import { stayAwake } from "./pace.js";
 import { type NodeInfo } from "./rpc.js";
 import { Boundary, NotFound, ViewingKeyRefused } from "./shell/fallbacks.js";
 import { Shell } from "./shell/shell.js";
-import { Loading, Page, useRoute } from "./ui.js";
-import { EndpointForm, ProofChip, ProofPage, TrustAlerts } from "./verify.js";
+import { Loading, NetworkContext, Page, useRoute } from "./ui.js";
+import { EndpointForm, ProofChip, ProofPage, TrustAlerts, useNetwork } from "./verify.js";
 import { developed, routeToObject } from "./workbench/dev.js";
 import { Workbench } from "./workbench/workbench.js";
 
@@ -47,13 +47,16 @@ function View({ route: [page = "", subject = "", ...rest], info, isLost }: { rou
 function App() {
   const route = useRoute();
   const node = useReply<NodeInfo>("smt_nodeInfo", {}, 5000);
+  const network = useNetwork().reply;
   const isLost = useIsUnreachable() || node.error !== undefined;
   // A view starts afresh for another subject, and keeps its state between its own tabs.
   const view = route.slice(0, 2).join("/");
   return (
-    <Shell route={route} node={node} chip={<ProofChip />} alerts={<TrustAlerts />}>
-      <Boundary key={view}><View route={route} info={node.reply} isLost={isLost} /></Boundary>
-    </Shell>
+    <NetworkContext.Provider value={network}>
+      <Shell route={route} node={node} chip={<ProofChip />} alerts={<TrustAlerts />}>
+        <Boundary key={view}><View route={route} info={node.reply} isLost={isLost} /></Boundary>
+      </Shell>
+    </NetworkContext.Provider>
   );
 }
 

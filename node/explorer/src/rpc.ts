@@ -71,7 +71,7 @@ export interface Account {
 }
 
 export interface History {
-  entries: { id: string; direction: "in" | "out"; counterparty: string; amount: string; fee?: string; stage: string; memo: string; returned?: boolean; collected?: boolean; epoch?: string }[];
+  entries: { id: string; direction: "in" | "out"; counterparty: string; amount: string; fee?: string; stage: string; memo: string; returned?: boolean; refusal?: { kind: string; text: string }; collected?: boolean; epoch?: string }[];
   next?: string;
   first_epoch?: string;
 }

@@ -107,7 +107,7 @@ test("nothing is green without a pin or with another one, and an old state is no
   const views = [net.one.payment, net.one.account, { route: "proof" }];
   const { tab, visit } = await replay(browser, net.honest);
   const pin = (hash: string) => tab.evaluate((hash) => (hash ? localStorage.setItem("smt genesis", hash) : localStorage.clear()), hash);
-  for (const [hash, words] of [["", /rests on the genesis that the node has sent/], [foreignGenesis.hash, /another network than the pinned one/]] as const) {
+  for (const [hash, words] of [["", /not pinned/], [foreignGenesis.hash, /another network than the pinned one/]] as const) {
     await pin(hash);
     for (const { green, text } of await visit(views, {}, true)) {
       assert.deepEqual(green, []);
@@ -169,7 +169,7 @@ test("each part of a long genesis file is fetched once, despite a failure and a 
 test("a link to an object cannot put text into a command", options, () => browse(async (browser) => {
   const genesis = genesisOf({ network: 7, purpose: 0 });
   const methods = [{ id: 1, name: "receive", kind: "receiver", text: "", arguments: [], returns: "unit" }];
-  const smt_getObject = { description: JSON.stringify({ name: "Shop", text: "", state: [], methods }), balance: "0", scheduled: 0 };
+  const smt_getObject = { description: JSON.stringify({ name: "Shop", text: "", state: [], methods }), balance: "0", scheduled: 0, pending: 0 };
   const ask = amended({ smt_getGenesis: { verifying_key_hash: undefined, ...genesis }, smt_nodeInfo: { genesis_hash: genesis.hash }, smt_getObject });
   const { visit } = await replay(browser, { ask, pin: genesis.hash });
   const address = addressText(addressBytes(basename(net.one.object.route)), "smt");
@@ -186,7 +186,7 @@ test("a key file signs nothing under a genesis that the node has made up for a r
   const { hash } = verifyGenesis(genesis);
   const methods = [["like", "mutator"], ["receive", "receiver"]].map(([name, kind], at) => ({ id: at + 1, name, kind, text: "", arguments: [], returns: "unit" }));
   const state = [{ name: "online", kind: "presence", type: "unit" }];
-  const smt_getObject = { description: JSON.stringify({ name: "Shop", text: "", state, methods }), balance: "0", scheduled: 0 };
+  const smt_getObject = { description: JSON.stringify({ name: "Shop", text: "", state, methods }), balance: "0", scheduled: 0, pending: 0 };
   const { tab, answers } = await replay(browser, { ask: amended({ smt_getGenesis: genesis, smt_nodeInfo: { genesis_hash: hash }, smt_getObject }), pin: hash });
   const address = addressText(addressBytes(basename(net.one.object.route)), "smttest");
   await tab.evaluate((address) => (localStorage.clear(), (location.hash = `#/object/${address}`)), address);
@@ -195,6 +195,7 @@ test("a key file signs nothing under a genesis that the node has made up for a r
   await text("#caller-choice", /forgets this key/);
   await tab.dispatchEvent("#call-be-present", "submit");
   assert.match((await text("#presence output", /\w/))!, /nothing was signed.*pin/);
+  await tab.locator("#input-receive--pay").evaluate((input) => Object.assign(input, { value: "1" }).dispatchEvent(new Event("input")));
   for (const { name } of methods) {
     await tab.dispatchEvent(`#call-${name}`, "submit");
     assert.match((await text(`#answer-${name}`, /\w/))!, /nothing was signed.*pin/);

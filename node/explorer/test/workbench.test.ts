@@ -106,7 +106,7 @@ describe("the workbench in the explorer", { skip: skipBrowser || skip || skipCom
       await Promise.all([shows(tab, "state", "at lunch"), shows(tab, "scheduled", "presence_sweep()")]);
       await press(tab, "presence", "Leave");
       await shows(tab, "state", "online 0");
-      assert.deepEqual(await tab.locator("#mutators h3 bdi").allTextContents(), ["add", "refuse", "ring", "fill"]);
+      assert.deepEqual(await tab.locator("#mutators h3 bdi").allTextContents(), ["add", "refuse", "ring", "fill", "buy", "pay_out"]);
     }));
 
   test("the forms take every kind of type, with inputs or as JSON", () =>
@@ -175,9 +175,9 @@ describe("the workbench in the explorer", { skip: skipBrowser || skip || skipCom
     open(url, async (tab) => {
       await call(tab, "paid", { memo: "order 7" });
       await shows(tab, "answer-paid", "0");
-      await call(tab, "receive", { amount: "250", memo: "order 7" });
+      await call(tab, "receive", { "-pay": "250", memo: "order 7" });
       await Promise.all(["answer-receive", "answer-paid", "object-balance"].map((id) => shows(tab, id, "250")));
-      await shows(tab, "operations", "paid 250");
+      await shows(tab, "operations", "payment of 250");
 
       await tab.waitForSelector(`#getter-me [href="${await tab.getAttribute("#caller a", "href")}"]`);
       const [account] = await tab.getByLabel("Development account").selectOption({ label: "dev0" });

@@ -12,7 +12,7 @@ use smt_base::text::decode;
 use smt_types::address::AddressError;
 use smt_types::genesis::MAX_SEATS;
 use smt_types::genesis::{VERIFYING_KEY_BYTES, VerifyingKeys};
-use smt_types::{Access, Address, Amount, NetworkKind, ShardAddress};
+use smt_types::{Access, Address, Amount, Currency, NetworkKind, ShardAddress};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -50,6 +50,8 @@ pub struct Description {
     pub limits: Wanted,
     /// Whether the network is open or closed.
     pub access: Access,
+    /// The name and decimals of its money.
+    pub currency: Option<Currency>,
 }
 
 /// Why a description cannot be used.
@@ -77,6 +79,7 @@ struct File {
     epoch_ms: Option<u32>,
     #[serde(default)]
     closed: bool,
+    currency: Option<String>,
     operators: Vec<PathBuf>,
     verifying_key: Option<PathBuf>,
     join_verifying_key: Option<PathBuf>,
@@ -177,6 +180,7 @@ impl File {
             accounts: self.balances(kind)?,
             limits: self.limits.wanted(kind)?,
             access: Access::closed_if(self.closed),
+            currency: self.currency.as_deref().map(str::parse).transpose()?,
             fee_accounts: self.collectors(kind, level)?,
         })
     }

@@ -102,6 +102,7 @@ fn with_terms(genesis: Genesis, description: &Description) -> Genesis {
         epoch_ms: description.epoch_ms,
         rules: Rules::OBJECTS,
         access: description.access,
+        currency: description.currency,
         faucets: Bounded::truncated(description.faucet.into_iter().collect()),
         fee_accounts: description.fee_accounts.clone().map_or(genesis.fee_accounts, Bounded::truncated),
         ..genesis

@@ -14,7 +14,7 @@ const BUILT_IN_UNITS: u64 = 512;
 const LANE_SECONDS: u64 = 180;
 
 /// Memory of the longest message that waits to be delivered.
-const ARRIVAL_BYTES: u64 = 2_560;
+const ARRIVAL_BYTES: u64 = 3_072;
 
 /// Disk that a payment takes until it is pruned.
 const PAYMENT_DISK_BYTES: u64 = 900;
@@ -206,7 +206,7 @@ mod tests {
     fn a_public_network_has_the_bounds_of_the_guide_and_a_free_one_has_none() {
         let free = crate::Shape::new(1, 3, 1, 1_000);
         let text = explain_bounds(&crate::Shape { public_limits: true, ..free }.genesis());
-        assert!(text.contains("12 GiB of memory") && text.contains("63 GiB of disk"), "{text}");
+        assert!(text.contains("12 GiB of memory") && text.contains("64 GiB of disk"), "{text}");
         assert!(text.contains("644 MiB for each million") && text.contains("--retain-bytes 35GiB"), "{text}");
         assert!(Bounds::of(&free.genesis()).is_none());
     }

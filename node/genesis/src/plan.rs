@@ -10,7 +10,8 @@ use smt_types::genesis::MAX_GENESIS_ACCOUNTS;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
 use smt_types::{
-    Access, Address, Amount, Bounded, Digest, Genesis, Limits, NetworkId, Purpose, ReplicaIndex, Rules, ShardAddress,
+    Access, Address, Amount, Bounded, Currency, Digest, Genesis, Limits, NetworkId, Purpose, ReplicaIndex, Rules,
+    ShardAddress,
 };
 use std::collections::BTreeMap;
 use std::io;
@@ -47,6 +48,8 @@ pub struct Plan {
     pub limits: Wanted,
     /// Whether the network is open or closed.
     pub access: Access,
+    /// The name and decimals of its money.
+    pub currency: Option<Currency>,
 }
 
 /// The secrets of a replica.
@@ -156,6 +159,7 @@ impl Plan {
             rules: Rules::NEWEST,
             limits,
             access: self.access,
+            currency: self.currency,
             fee_accounts: Bounded::truncated(fee_seeds.values().map(|seed| address_of(seed)).collect()),
         };
         let (_, genesis_hash) = network_of(&genesis)?;
@@ -190,7 +194,9 @@ impl Plan {
         let size = (self.shards, self.replicas, self.epoch_ms);
         let named: Vec<(Address, Amount)> = self.named.iter().map(|(address, amount)| (*address, *amount)).collect();
         let all = ("network of processes", size, seed, (accounts, balance), named, Rules::NEWEST, limits, self.access);
-        let [a, b, c, d, ..] = hash::hash_of(Domain::DevelopmentSeed, &all).0;
+        let digest = hash::hash_of(Domain::DevelopmentSeed, &all);
+        let [a, b, c, d, ..] =
+            self.currency.map_or(digest, |it| hash::hash_of(Domain::DevelopmentSeed, &(digest, it))).0;
         NetworkId(u32::from_le_bytes([a, b, c, d]) | DEVELOPMENT_NUMBERS)
     }
 }

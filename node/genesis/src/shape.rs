@@ -9,7 +9,7 @@ use smt_consensus::topology::DISTRICT_LEVELS;
 use smt_types::crypto::SecretKey;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;
-use smt_types::{Access, Amount, Bounded, Genesis, NetworkId, ReplicaIndex, Rules, ShardAddress};
+use smt_types::{Access, Amount, Bounded, Currency, Genesis, NetworkId, ReplicaIndex, Rules, ShardAddress};
 use std::fmt;
 use std::ops::RangeInclusive;
 
@@ -50,11 +50,33 @@ pub struct Shape {
     pub public_limits: bool,
     /// Whether it is a closed network.
     pub closed: bool,
+    /// The name and decimals of its money.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub currency: Option<CurrencyText>,
+}
+
+/// A currency in a file of settings, where it is written as `NAME:DECIMALS`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+pub struct CurrencyText(pub Currency);
+
+impl TryFrom<String> for CurrencyText {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<CurrencyText, &'static str> {
+        text.parse().map(CurrencyText)
+    }
+}
+
+impl From<CurrencyText> for String {
+    fn from(CurrencyText(currency): CurrencyText) -> String {
+        currency.to_string()
+    }
 }
 
 impl fmt::Display for Shape {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: _, public_limits, closed } = self;
+        let Shape { shards, replicas, seed, epoch_ms, accounts, balance, public_limits, closed, .. } = self;
         let plural = if *shards == 1 { "shard" } else { "shards" };
         write!(f, "{shards} {plural} × {replicas} replicas, seed {seed}, epochs of {epoch_ms} ms")?;
         if *accounts > 0 {
@@ -66,7 +88,7 @@ impl fmt::Display for Shape {
         if *closed {
             write!(f, ", closed")?;
         }
-        Ok(())
+        self.currency.map_or(Ok(()), |CurrencyText(currency)| write!(f, ", currency {currency}"))
     }
 }
 
@@ -94,6 +116,7 @@ impl Shape {
             nonce: 0,
             public_limits: false,
             closed: false,
+            currency: None,
         }
     }
 
@@ -131,6 +154,7 @@ impl Shape {
         let digest =
             if self.public_limits { hash::hash_of(Domain::DevelopmentSeed, &(digest, "public")) } else { digest };
         let digest = if self.closed { hash::hash_of(Domain::DevelopmentSeed, &(digest, "closed")) } else { digest };
+        let digest = self.currency.map_or(digest, |it| hash::hash_of(Domain::DevelopmentSeed, &(digest, it.0)));
         let [a, b, c, d, ..] = digest.0;
         // Development networks have numbers in the upper half of the range.
         NetworkId(u32::from_le_bytes([a, b, c, d]) | 0x8000_0000)
@@ -212,6 +236,7 @@ impl Shape {
             rules: Rules::NEWEST,
             limits: Wanted { is_public: self.public_limits, ..Wanted::default() }.limits(supply, true),
             access: Access::closed_if(self.closed),
+            currency: self.currency.map(|text| text.0),
             fee_accounts: Bounded::truncated(priced.map(|account| account.key.public().address()).collect()),
         }
     }

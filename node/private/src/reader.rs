@@ -56,13 +56,17 @@ fn check_instance(node: &Node, pool: &Address) -> Result<(), Failure> {
     })
 }
 
-/// The chosen pool and its log, for a command that pays. An endpoint can make this fail, so no failure may look like the end of a payment.
+/// The chosen pool and its log, for a command that pays.
 pub(crate) fn open_for_payment<'a>(node: &'a Node, chosen: &Chosen) -> Result<(Pool, Reader<'a>), Failure> {
     let opened = verify(node, chosen).and_then(|pool| Reader::open(node, &pool).map(|reader| (pool, reader)));
-    opened.map_err(|failure| {
-        let text = format!("{}\nthis command has sent nothing, but an earlier one may have", failure.message);
-        Failure::text(Exit::Unfinished, &failure.kind, text)
-    })
+    opened.map_err(before_payment)
+}
+
+/// An endpoint can make the preparation of a payment fail, so such a failure must not look like the end of an earlier payment.
+pub(crate) fn before_payment(mut failure: Failure) -> Failure {
+    failure.message.push_str("\nthis command has sent nothing, but an earlier one may have");
+    failure.exit = Exit::Unfinished;
+    failure
 }
 
 fn refused(kind: &str, why: &str) -> Failure {

@@ -3,17 +3,18 @@
 use crate::choice::Chosen;
 use crate::journal::Journal;
 use crate::node::Node;
-use crate::reader::open_for_payment;
+use crate::reader::{before_payment, verify};
 use crate::report;
 use smt_base::output::{Exit, Failure, Report, Reported};
 use smt_client::journal::{Entry, JournalError};
-use smt_client::send::{Patience, Progress, Request, SendError};
+use smt_client::send::{Patience, Progress, Request};
 use smt_pool::{Pool, SpendingKey};
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Amount};
 use smt_wallet::secret::{Seed, random};
 use smt_wallet::send::Sender;
 use smt_wallet::{IntoFailure, ReportedPayments};
+use std::time::Duration;
 
 /// What the user wants to move into the pool.
 #[derive(Clone, Debug)]
@@ -22,14 +23,16 @@ pub struct Deposit {
     pub amount: Option<Amount>,
     /// All requests with this key stand for one payment.
     pub idempotency_key: Option<String>,
+    /// How far back to search for a payment that another device has made with that key.
+    pub idempotency_period: Duration,
     /// Pay again even if an equal deposit is unfinished.
     pub again: bool,
 }
 
-/// Makes or continues a deposit, and waits until the pool's signed log has its note.
+/// Makes or continues a deposit, and waits for the pool's verified answer.
 ///
 /// # Errors
-/// `deposit_too_small`, and those of [`verify`](crate::verify) and of a public payment.
+/// `deposit_too_small`, the pool's refusal, and those of [`verify`] and of a public payment.
 pub fn shield(node: &Node, chosen: &Chosen, seed: &Seed, deposit: &Deposit) -> Result<Report, Failure> {
     // Otherwise two commands could choose two memos for one idempotency key, or one memo for two deposits.
     let lock = node.retry(|| Journal::try_lock(&node.dir(), seed))?;
@@ -40,7 +43,7 @@ pub fn shield(node: &Node, chosen: &Chosen, seed: &Seed, deposit: &Deposit) -> R
     {
         lock.check_unused(key)?;
     }
-    let (pool, mut reader) = open_for_payment(node, chosen)?;
+    let pool = verify(node, chosen).map_err(before_payment)?;
     report::announce_fees(&pool);
     let key = SecretKey::from_seed(*seed.as_bytes());
     let request = deposit.request(node, &pool, seed)?;
@@ -54,17 +57,16 @@ pub fn shield(node: &Node, chosen: &Chosen, seed: &Seed, deposit: &Deposit) -> R
     let sender = Sender::new(&node.remote, &node.network, key.public().address());
     let shown =
         |seq| Box::new(Shown { payments: ReportedPayments(sender.journal.clone(), vec![seq]), _lock: lock }) as _;
-    let sent = match sender.send(&key, &request, Patience::new(Progress::Final, node.timeout)) {
-        Err(error @ SendError::Dead { seq, .. }) => {
-            let mut failure = error.into_failure();
-            failure.reported = Some(shown(seq));
-            return Err(failure);
+    match sender.send(&key, &request, Patience::new(Progress::Credited, node.timeout)) {
+        Ok(sent) => {
+            Ok(Report { reported: Some(shown(sent.entry.seq())), ..report::shielded(node, &pool, &sent, note) })
         }
-        sent => sent.map_err(IntoFailure::into_failure)?,
-    };
-    let memo = String::from_utf8_lossy(&request.memo);
-    reader.wait_for("the deposit", |log| log.deposits(&memo).any(|amount| amount == note)).map_err(unconfirmed)?;
-    Ok(Report { reported: Some(shown(sent.entry.seq())), ..report::shielded(node, &pool, &sent, note) })
+        Err(error) => {
+            let (reported, mut failure) = (error.settled().map(shown), error.into_failure());
+            failure.reported = reported;
+            Err(failure)
+        }
+    }
 }
 
 impl Deposit {
@@ -81,7 +83,8 @@ impl Deposit {
             Some(payment) => payment.memo.to_vec(),
             None => SpendingKey::from_seed(seed.as_bytes()).viewing_key().deposit_memo(&random()?).into_bytes(),
         };
-        Ok(Request { idempotency_key: self.idempotency_key.clone(), ..Request::new(pool.address, amount, memo) })
+        let (idempotency_key, idempotency_period) = (self.idempotency_key.clone(), self.idempotency_period);
+        Ok(Request { idempotency_key, idempotency_period, ..Request::new(pool.address, amount, memo) })
     }
 
     fn earlier(&self, node: &Node, payer: Address, pool: &Address) -> Result<Option<Entry>, JournalError> {
@@ -110,13 +113,4 @@ impl Reported for Shown {
     fn note(&self) -> Result<(), Failure> {
         self.payments.note()
     }
-}
-
-fn unconfirmed(failure: Failure) -> Failure {
-    let text = format!(
-        "the payment to the pool is final, but {}\nrepeat the command to go on waiting. A full pool returns the money: then \
-         `smt-node wallet history` shows that, and `smt-node wallet finish` closes the payment",
-        failure.message
-    );
-    Failure::text(Exit::Unfinished, &failure.kind, text)
 }

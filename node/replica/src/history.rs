@@ -2,7 +2,7 @@
 
 use smt_consensus::Reader;
 use smt_consensus::archive::{self, HistoryRow};
-use smt_types::credit::{Content, Credit, MAX_CREDIT_BYTES};
+use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
 use smt_types::{Address, Amount, Batch, Canonical, Digest, Epoch, PaymentId, Seq};
 use std::collections::BTreeMap;
 
@@ -23,9 +23,11 @@ pub struct HistoryEntry {
     pub epoch: Epoch,
     /// The memo.
     pub memo: Vec<u8>,
-    /// Whether it returns a payment that an object has not accepted.
+    /// Whether it is the reply to a payment to an object.
     pub returned: bool,
-    /// Whether it is the sum of a cut's fees. It then has no id, seq or memo, and the counterparty is the account itself.
+    /// The word and the text of the refusal, if that reply is one.
+    pub refusal: Option<(String, String)>,
+    /// Whether it is the sum of a cut's fees. The counterparty is then the account itself.
     pub collected: bool,
 }
 
@@ -64,32 +66,25 @@ impl<'a> HistoryReader<'a> {
                     epoch,
                     memo: payment.memo.to_vec(),
                     returned: false,
+                    refusal: None,
                     collected: false,
                 })
             }
-            HistoryRow::Credit(source, number) => of_credit(&archive::credit(self.reader, source, number)?, out, epoch),
-            HistoryRow::Paid(credit) => of_credit(&credit, out, epoch),
-            HistoryRow::Fees(counterparty, amount) => {
-                let (id, seq, memo) = (PaymentId(Digest::ZERO), Seq(0), Vec::new());
-                Some(HistoryEntry { out, id, counterparty, amount, seq, epoch, memo, returned: false, collected: true })
+            HistoryRow::Credit(source, number) => {
+                Some(of_credit(&archive::credit(self.reader, source, number)?, out, epoch))
             }
+            HistoryRow::Paid(credit) => Some(of_credit(&credit, out, epoch)),
+            HistoryRow::Fees(account, amount) => Some(HistoryEntry {
+                collected: true,
+                ..of_credit(&Credit::of_fees(account, epoch, amount), out, epoch)
+            }),
         }
     }
 }
 
-fn of_credit(credit: &Credit, out: bool, epoch: Epoch) -> Option<HistoryEntry> {
+fn of_credit(credit: &Credit, out: bool, epoch: Epoch) -> HistoryEntry {
     let Credit { payer, seq, payment: id, payee, amount, .. } = *credit;
-    let counterparty = if out { payee } else { payer };
-    let returned = matches!(credit.content, Content::Returned(_));
-    Some(HistoryEntry {
-        out,
-        id,
-        counterparty,
-        amount,
-        seq,
-        epoch,
-        memo: credit.memo()?.to_vec(),
-        returned,
-        collected: false,
-    })
+    let (counterparty, memo) = (if out { payee } else { payer }, credit.memo().unwrap_or_default().to_vec());
+    let (returned, refusal) = (credit.is_reply(), credit.outcome().and_then(Result::err));
+    HistoryEntry { out, id, counterparty, amount, seq, epoch, memo, returned, refusal, collected: false }
 }

@@ -31,6 +31,8 @@ pub(crate) enum Turn {
     Ordinals,
     /// A replay runs the calls of all objects before it, so all replays share a line.
     Replays,
+    /// A history receipt may read a whole epoch.
+    Receipts,
 }
 
 /// The calls of one [`Turn`].

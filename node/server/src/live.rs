@@ -5,9 +5,11 @@
 //! | --- | --- |
 //! | [`cache`] | recent answers of getters, for reads and watches alike |
 //! | [`watches`] | the watchers of each getter and its arguments |
+//! | [`groups`] | each connection's subscriptions to one object |
 //! | [`wakeups`] | who waits for a change of which keys |
 
 pub(crate) mod cache;
+pub(crate) mod groups;
 pub(crate) mod wakeups;
 pub(crate) mod watches;
 

@@ -17,14 +17,15 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, OperationRecord, QUOTA_PROGRAMS_MAX, ReadMode};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::{Done, Unordered, archive};
-use smt_ledger::objects::{LiveObjects, Queried, Selection, Touched};
+use smt_ledger::objects::{LiveObjects, Pending, Queried, Selection, Touched};
 use smt_replica::job::Job;
 use smt_replica::operations::Outcome;
-use smt_replica::peers::forwarded::Evaluation;
+use smt_replica::peers::forwarded::{Evaluation, Evaluations, Getter, Getters};
+use smt_types::address::Hrp;
 use smt_types::log::{ordinal, position_of};
-use smt_types::{Address, Epoch, OperationId, SignedOperation};
+use smt_types::{Address, Epoch, OperationId, Seq, SignedOperation};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// How long a read waits for an operation that this replica lacks.
 const BEHIND: Duration = Duration::from_secs(1);
@@ -34,6 +35,14 @@ const CONFIRM: Duration = Duration::from_secs(10);
 
 /// Most changed keys that a connection's task looks through to validate a cached answer. More are left to the threads for getters.
 const CHECKED_AT_ONCE: usize = 512;
+
+/// Getters that run on one state keep a thread, so together they may take only this time, and answer only so many bytes.
+const TOGETHER: Duration = Duration::from_millis(250);
+const TOGETHER_BYTES: usize = 2 << 20;
+
+/// Most pending messages that are searched for failed replies, and most of those that are listed.
+const PENDING_SCANNED_MAX: usize = 10_000;
+const FAILED_LISTED_MAX: usize = 20;
 
 /// Serves the objects of this shard.
 pub(crate) struct Objects {
@@ -161,16 +170,41 @@ impl Objects {
 
     pub(crate) async fn read_object(&self, params: schema::ReadObject) -> Result<schema::ObjectAnswer, RpcError> {
         let (newest, queried) = self.read(params).await?;
-        Ok(schema::ObjectAnswer { answer: HexBytes(answer_of(&queried, newest)?), ordinal: Decimal(newest) })
+        Ok(schema::ObjectAnswer {
+            answer: HexBytes(answer_of(&queried, newest, context::viewer())?),
+            ordinal: Decimal(newest),
+        })
     }
 
     /// Runs a getter that is watched at another node.
     pub(crate) async fn evaluate(&self, read: schema::ReadObject) -> Result<Evaluation, RpcError> {
         self.node.check_fresh()?;
         let (ordinal, queried) = self.read(read).await?;
-        let outcome = answer_of(&queried, ordinal).map(HexBytes);
+        let outcome = answer_of(&queried, ordinal, context::viewer()).map(HexBytes);
         let reads = queried.reads.ranges().iter().cloned().map(|(first, last)| (HexBytes(first), HexBytes(last)));
         Ok(Evaluation { ordinal, outcome, reads: reads.collect(), has_read_caller: queried.has_read_caller })
+    }
+
+    /// Runs several watched getters of an object on one state.
+    pub(crate) async fn evaluate_all(&self, request: Getters) -> Result<Evaluations, RpcError> {
+        self.node.check_fresh()?;
+        self.until_ran(position_of(request.after).0).await?;
+        let (object, objects, runner) = (Address(request.object), self.node.handle.objects.clone(), self.runner());
+        let run = move || {
+            let (live, began) = (objects.borrow().clone(), Instant::now());
+            let (ordinal, mut outcomes, mut bytes) = (live.last_ordinal(), Vec::new(), 0_usize);
+            for Getter { method, arguments, caller } in request.getters {
+                if bytes > TOGETHER_BYTES || began.elapsed() > TOGETHER {
+                    return Err(RpcError::new(ErrorKind::ResponseTooLarge, "these getters are too many for one call"));
+                }
+                let caller = caller.map(Address);
+                let queried = runner(&live, Arc::new(Query { object, method, arguments: arguments.0, caller }))?;
+                bytes = bytes.saturating_add(queried.outcome.as_ref().map_or_else(|error| error.text.len(), Vec::len));
+                outcomes.push(answer_of(&queried, ordinal, caller).map(HexBytes));
+            }
+            Ok(Evaluations { ordinal, outcomes })
+        };
+        getters::run(Turn::Getters(object), run).await?
     }
 
     /// Calls a getter in a state that is as new as the request demands.
@@ -199,11 +233,19 @@ impl Objects {
             return Ok((live.last_ordinal(), queried));
         }
         drop(live);
-        let (objects, clock, cache) = (self.node.handle.objects.clone(), self.node.view.clock, self.cache.clone());
-        let (turn, cut_us) = (Turn::Getters(query.object), self.node.handle.pulse().cut_us);
+        let (turn, objects, runner) = (Turn::Getters(query.object), self.node.handle.objects.clone(), self.runner());
         let run = move || {
             // Taken only now, so that calls that wait keep no old state in memory.
             let live = objects.borrow().clone();
+            Ok((live.last_ordinal(), runner(&live, query)?))
+        };
+        getters::run(turn, run).await?
+    }
+
+    /// A function for the threads for getters. It takes an answer from the cache, or else runs the getter.
+    fn runner(&self) -> impl Fn(&LiveObjects, Arc<Query>) -> Result<Arc<Queried>, RpcError> + use<> {
+        let (clock, cache, cut_us) = (self.node.view.clock, self.cache.clone(), self.node.handle.pulse().cut_us);
+        move |live, query| {
             let queried = cache.get(&query, live.journal(), usize::MAX).or_else(|| {
                 // The shard's time may be ahead of this clock, and a getter must not see a time before one that a mutator has stored.
                 let time_us = clock.now().max(cut_us).max(live.time_us());
@@ -211,10 +253,9 @@ impl Objects {
                     Arc::new(live.query(&query.object, query.method, &query.arguments, time_us, query.caller)?);
                 cache.insert(query, live.ran(), queried.clone());
                 Some(queried)
-            })?;
-            Some((live.last_ordinal(), queried))
-        };
-        getters::run(turn, run).await?.ok_or_else(|| unordered(&Unordered::UnknownObject))
+            });
+            queried.ok_or_else(|| unordered(&Unordered::UnknownObject))
+        }
     }
 
     pub(crate) async fn get_object(&self, params: schema::ObjectQuery) -> Result<schema::ObjectInfo, RpcError> {
@@ -244,6 +285,9 @@ impl Objects {
             description,
             balance,
             scheduled,
+            pending: live.pending(&object),
+            failed_replies: Some(node::reading(live.pending(&object) as usize, || failed_replies(&live, &object, hrp)))
+                .filter(|all| !all.is_empty()),
             sealed,
             program,
             owner,
@@ -315,7 +359,7 @@ impl Objects {
         let before = before.ok_or_else(forgotten)?;
         let replay = move || {
             let positions = before.ran().saturating_add(1)..=position;
-            before.replay(positions.map_while(|position| Some(log.entry(position)?.0)), number)
+            before.replay(positions.map_while(|position| Some(log.entry(position)?.0)), number, object)
         };
         let replay = getters::run(Turn::Replays, replay).await?.ok_or_else(unknown)?;
         let touched = |(key, before, after): Touched| schema::Touched {
@@ -385,6 +429,14 @@ impl Objects {
         self.objects_with(&self.node.address(&params.object)?).await?;
         self.paths.object_proof(params).await
     }
+}
+
+fn failed_replies(live: &LiveObjects, object: &Address, hrp: Hrp) -> Vec<schema::FailedReply> {
+    let failed = |(number, pending): (Seq, Pending)| {
+        let ((method, ordinal, kind), to) = (pending.failed?, smt_api::convert::address_text(&pending.to, hrp));
+        Some(schema::FailedReply { number: Decimal(number.0), to, method, kind, ordinal: Decimal(ordinal) })
+    };
+    live.pending_messages(object).take(PENDING_SCANNED_MAX).filter_map(failed).take(FAILED_LISTED_MAX).collect()
 }
 
 fn next_calls(live: &LiveObjects, object: &Address) -> schema::ScheduledCalls {

@@ -4,7 +4,8 @@
 //! | --- | --- |
 //! | [`accounts`] | balances, histories and credits of this shard |
 //! | [`receipts`], `batches` | build receipts from stored batches |
-//! | [`lookup`] | finds payments by id |
+//! | [`lookup`], `seqs` | find payments by id, and by their payer's seqs |
+//! | [`records`] | proves credits and outcomes with the shard's history |
 //! | [`submit`], `counters` | submit the payments of this shard to the core, and count them |
 
 pub(crate) mod accounts;
@@ -12,6 +13,8 @@ pub(crate) mod batches;
 mod counters;
 pub(crate) mod lookup;
 pub(crate) mod receipts;
+pub(crate) mod records;
+mod seqs;
 pub(crate) mod submit;
 
 use crate::forwarder::{Forwarder, Request};
@@ -25,10 +28,15 @@ use smt_api::stage::Stage;
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::verify::Submission;
 use smt_replica::peers::forwarded::{PAYMENTS_MAX, SUBMIT, Submit, WAIT_CREDITED};
+use smt_types::payment::{MAX_MEMO_BYTES, MAX_PAYMENT_BYTES};
 use smt_types::{Bounded, Canonical as _, PaymentId, ShardAddress};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use submit::Gateway;
+
+/// Most payments with long memos that are forwarded together.
+const CALLS_PER_SUBMIT: usize = 100;
+const _: () = assert!(CALLS_PER_SUBMIT * MAX_PAYMENT_BYTES + 1024 < smt_gossip::OTHER_REQUEST_BYTES_MAX);
 
 /// Items of a request by their shards, each with its index in the request.
 type ByShard<T> = BTreeMap<ShardAddress, Vec<(usize, T)>>;
@@ -92,7 +100,11 @@ impl Payments {
         if self.node.is_replica_of(home) {
             return self.gateway.submit(payments, wait).await;
         }
-        let parts = payments.chunks(PAYMENTS_MAX).map(|part| self.forward(home, part, wait));
+        // Calls are several times as long as plain payments, so fewer of them fit into a request.
+        let has_calls = payments.iter().any(|payment| payment.payment().payment.memo.len() > MAX_MEMO_BYTES);
+        let parts = payments
+            .chunks(if has_calls { CALLS_PER_SUBMIT } else { PAYMENTS_MAX })
+            .map(|part| self.forward(home, part, wait));
         join_all(parts).await.into_iter().flatten().collect()
     }
 

@@ -17,6 +17,7 @@ use crate::payments::Payments;
 use crate::payments::accounts::Accounts;
 use crate::payments::lookup::{Lookup, Search};
 use crate::payments::receipts::Receipts;
+use crate::payments::records::Records;
 use crate::payments::submit::Gateway;
 use crate::proofs::exchange::ProofExchange;
 use crate::proofs::paths::Paths;
@@ -54,6 +55,7 @@ pub(crate) struct Router {
     snapshots: Snapshots,
     accounts: Arc<Accounts>,
     receipts: Arc<Receipts>,
+    records: Records,
     pub(crate) lookup: Arc<Lookup>,
     pub(crate) gateway: Arc<Gateway>,
     payments: Arc<Payments>,
@@ -101,6 +103,7 @@ impl Router {
         let seats = Arc::new(SeatService::new(local.handle.clone(), local.view.clone()));
         Router {
             proof_exchange: Arc::new(ProofExchange::new(node(), forward(), proofs.clone())),
+            records: Records { node: node(), paths: paths.clone(), accounts: accounts.clone() },
             snapshots: Snapshots { node: node(), forwarder: forward() },
             feeds: Arc::new(Feeds::new(node(), forward(), objects.clone())),
             committee: Committee { node: node(), service: seats },
@@ -167,6 +170,19 @@ impl Router {
                 self.node.guard::<methods::SubmitOperation>(self.objects.operate(signed)).await
             }
             shard => self.forwarder.ask_shard(shard, &Request::new(forwarded::OPERATE, operation.0)).await,
+        }
+    }
+
+    async fn get_outcome(&self, params: schema::OutcomeQuery) -> Result<schema::MessageOutcome, RpcError> {
+        if !self.node.address(&params.object)?.is_object() {
+            return Err(RpcError::new(
+                ErrorKind::InvalidParams,
+                "`object` is the address of a key, and only objects answer payments",
+            ));
+        }
+        match self.node.home(&params.object)? {
+            shard if self.node.is_in(shard) => self.answer_here::<methods::GetOutcome>(params).await,
+            shard => self.forwarder.ask_shard(shard, &Request::waiting(methods::GetOutcome::NAME, &params)).await,
         }
     }
 
@@ -267,6 +283,7 @@ impl Router {
                 success(&self.node.guard::<methods::SubmitOperation>(self.objects.operate(signed)).await?)
             }
             forwarded::EVALUATE => success(&self.objects.evaluate(decode(text(params)?)?).await?),
+            forwarded::EVALUATE_ALL => success(&self.objects.evaluate_all(parse(params)?).await?),
             forwarded::CHANGES => success(&self.feeds.serve_changes(parse(params)?).await?),
             forwarded::ACTIVITY => success(&self.feeds.serve_activity(parse(params)?).await?),
             forwarded::TIMED => success(&self.monitor.timed().await),
@@ -322,7 +339,10 @@ implement!(Local::answer(router, params) {
     GetTransaction => router.lookup.get_transaction(params),
     GetTransactions => router.lookup.get_transactions(params),
     GetSeqProof => router.lookup.get_seq_proof(params),
+    GetOutcome => router.records.get_outcome(params),
+    GetHistoryReceipt => router.records.get_history_receipt(params),
     GetReceipt => router.receipts.get_receipt(params),
+    GetPayerReceipts => router.lookup.get_payer_receipts(&router.receipts, params),
     GetCounters => router.gateway.get_counters(params),
     CallFaucet => router.faucet.faucet(params),
     GetOperation => router.get_operation(params),
@@ -364,6 +384,7 @@ implement!(Routed::call(router, params) {
     SubmitTransactions => router.submit_transactions(params),
     SubmitOperation => context::within(params.timeout(), router.submit_operation(params.operation)),
     CallFaucet => context::within(params.timeout(), router.faucet.call(params)),
+    GetOutcome => context::within(params.timeout(), router.get_outcome(params)),
     GetAccount => router.get_account(params),
     GetAccountHistory => router.get_account_history(params),
     GetTransaction => router.lookup.find_with_credit(params.id, Search::EveryReplica),

@@ -289,7 +289,7 @@ impl Subscriptions {
                     if std::mem::replace(&mut next, page.next) != page.next {
                         continue;
                     }
-                    let waiter =
+                    let mut waiter =
                         self.router.feeds.await_change(&address, position_of(next.0).0.saturating_sub(1), &reads);
                     tokio::time::sleep(SCAN).await;
                     // The entries in between need no search, and may be deleted by now.

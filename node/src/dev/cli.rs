@@ -73,6 +73,9 @@ pub struct DevCommand {
     /// Run a closed network: only an object's owner sees its state, log and events [default: false]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     closed: Option<bool>,
+    /// The name and decimals with which the explorer shows money, such as GOLD:6 [default: plain base units]
+    #[arg(long, value_name = "NAME:DECIMALS")]
+    currency: Option<smt_types::Currency>,
     /// Address that the endpoints listen on; 0.0.0.0 for all, as in a container. Anybody who can reach it controls the
     /// network, so expose it only to machines you trust [default: 127.0.0.1]
     #[arg(long, value_name = "ADDRESS")]
@@ -125,6 +128,7 @@ impl DevCommand {
             ("--balance", "balance", self.balance.map(Value::from)),
             ("--public-limits", "public_limits", self.public_limits.map(Value::from)),
             ("--closed", "closed", self.closed.map(Value::from)),
+            ("--currency", "currency", self.currency.map(|currency| currency.to_string().into())),
             ("--host", "host", self.host.map(|host| Value::from(host.to_string()))),
             ("--rpc-port", "rpc_port", self.rpc_port.map(Value::from)),
             ("--exact-ports", "exact_ports", self.exact_ports.map(Value::from)),
@@ -161,14 +165,34 @@ impl DevCommand {
 
     async fn serve(self, settings: &DevSettings, started: Instant) -> anyhow::Result<ExitCode> {
         let DevSettings {
-            shards, replicas, seed, host, rpc_port, exact_ports, accounts, public_limits, closed, ..
+            shards,
+            replicas,
+            seed,
+            host,
+            rpc_port,
+            exact_ports,
+            accounts,
+            public_limits,
+            closed,
+            currency,
+            ..
         } = *settings;
         let epoch_ms = settings.epoch_ms();
         let balance = if accounts > 0 { settings.balance } else { 0 };
         let nonce =
             getrandom::u32().map_err(|error| anyhow::anyhow!("cannot get random bytes from the system: {error}"))?;
-        let shape =
-            Shape { shards, replicas, seed, epoch_ms, accounts, balance, nonce: nonce.max(1), public_limits, closed };
+        let shape = Shape {
+            shards,
+            replicas,
+            seed,
+            epoch_ms,
+            accounts,
+            balance,
+            nonce: nonce.max(1),
+            public_limits,
+            closed,
+            currency,
+        };
         process::raise_open_files();
         let state = StateDir::prepare(settings.state.as_deref(), &shape, settings.epoch_ms == 0, self.fresh)?;
         let DevSettings { retain_epochs, retain_bytes, disk_reserve_mib, .. } = *settings;

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use smt_api::RpcConfig;
 use smt_base::config::{Broken, Settings};
 use smt_genesis::LOAD_ACCOUNTS_MAX;
-use smt_genesis::shape::check_size;
+use smt_genesis::shape::{CurrencyText, check_size};
 use smt_replica::disk_space::DISK_RESERVE_MIB;
 use smt_types::genesis::MAX_GENESIS_ACCOUNTS;
 use std::net::{IpAddr, Ipv4Addr};
@@ -33,6 +33,8 @@ pub struct DevSettings {
     pub public_limits: bool,
     /// Run a closed network.
     pub closed: bool,
+    /// The name and decimals of money, such as `GOLD:6`; plain base units if unset.
+    pub currency: Option<CurrencyText>,
     /// Address that the endpoints listen on.
     pub host: IpAddr,
     /// Port of the first endpoint; 0 lets the system choose.
@@ -67,6 +69,7 @@ impl Default for DevSettings {
             balance: 1_000_000_000,
             public_limits: false,
             closed: false,
+            currency: None,
             host: Ipv4Addr::LOCALHOST.into(),
             rpc_port: 9100,
             exact_ports: false,

@@ -11,7 +11,7 @@ use smt_genesis::limits::Wanted;
 use smt_genesis::plan::{LOAD_ACCOUNTS_MAX, Made, Plan};
 use smt_genesis::shape::check_size;
 use smt_genesis::{FEES_DIR, GENESIS_FILE, KEYS_DIR, KeyFile, NETWORK_FILE};
-use smt_types::{Access, Address, Amount, Canonical, NetworkKind};
+use smt_types::{Access, Address, Amount, Canonical, Currency, NetworkKind};
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::IsTerminal;
@@ -56,6 +56,9 @@ pub(super) struct Development {
     /// Create a closed network: only an object's owner sees its state, log and events, and followers must be admitted.
     #[arg(long)]
     closed: bool,
+    /// The name and decimals with which the explorer shows money, such as GOLD:6 [default: plain base units]
+    #[arg(long, value_name = "NAME:DECIMALS")]
+    currency: Option<Currency>,
     /// Give the network the limits and prices of a public one.
     #[arg(long)]
     public_limits: bool,
@@ -158,6 +161,7 @@ impl Development {
             balance: Amount(self.balance),
             limits,
             access: Access::closed_if(self.closed),
+            currency: self.currency,
         })
     }
 

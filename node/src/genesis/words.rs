@@ -47,6 +47,7 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
         Access::Open => "open: anybody can read all objects and run a follower",
         Access::Closed => "closed: only an object's owner sees its state and log, and followers must be admitted",
     };
+    let coin = genesis.currency.map(|coin| format!("; one {} is 10^{} base units", coin.name(), coin.decimals()));
     let proofs = LightKey::of(genesis)?.map(|key| key.trust.to_string());
     let rows = [
         ["genesis".to_owned(), hash.to_hex()],
@@ -58,7 +59,12 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
         ["rules".to_owned(), genesis.rules.to_string()],
         [
             "money".to_owned(),
-            format!("{} base units in {}", genesis.supply()?, count(genesis.accounts.len(), "account")),
+            format!(
+                "{} base units in {}{}",
+                genesis.supply()?,
+                count(genesis.accounts.len(), "account"),
+                coin.unwrap_or_default()
+            ),
         ],
         ["faucet".to_owned(), faucet],
         ["fees".to_owned(), fees.to_owned()],

@@ -1,15 +1,20 @@
-//! `object call`: lists what an object offers, reads a getter, or signs a call of a mutator.
+//! `object call`: lists what an object offers, reads a getter, or calls a mutator, with or without money.
 
 use super::cli::Call;
 use super::operate::Signing;
 use super::session::{Known, Session, method, usage};
 use super::values::{self, text};
-use super::{preview, storage};
+use super::{ownership, preview, storage};
+use crate::wallet::commands::pay;
 use serde_json::json;
-use smt_base::output::{Failure, Report, lines};
+use smt_api::error::ErrorKind;
+use smt_base::output::{Failure, Report, lines, say};
 use smt_base::text::without_0x;
+use smt_client::send::Request;
 use smt_ledger::objects::{Case, Method, MethodKind, Named, RegistryMethod, Type};
-use smt_types::Digest;
+use smt_types::payment::{MAX_SENT_BYTES, call_memo};
+use smt_types::{Amount, Digest};
+use smt_wallet::send::resumed;
 use std::time::Duration;
 
 pub(super) fn run(
@@ -25,6 +30,21 @@ pub(super) fn run(
     }
     let method = method(&object.description, name)?;
     let arguments = values::arguments(method, &flags.arguments, session.hrp).map_err(usage)?;
+    if let Some(amount) = flags.pay.filter(|amount| *amount > Amount::ZERO) {
+        if !method.payable {
+            return Err(usage(format!("{} takes no money: leave out --pay", method.name)));
+        }
+        let too_long = || usage(format!("the arguments of a call with money have at most {MAX_SENT_BYTES} bytes"));
+        let memo = call_memo(method.id, &arguments).ok_or_else(too_long)?.to_vec();
+        let (idempotency_key, again) = (flags.once.idempotency_key.clone(), flags.once.again);
+        let idempotency_period = std::time::Duration::from_secs(flags.once.idempotency_period);
+        let request =
+            Request { idempotency_key, idempotency_period, again, ..Request::new(object.address, amount, memo) };
+        return call_paying(session, &key()?, method, &request, patience);
+    }
+    if flags.once.idempotency_key.is_some() || flags.once.again {
+        return Err(usage("--idempotency-key and --again are for calls with money: add --pay AMOUNT"));
+    }
     if method.kind == MethodKind::Getter {
         let answer = session
             .reading(&flags.signer, |session| session.ask(&object, method, arguments.clone(), flags.confirmed))?;
@@ -40,6 +60,36 @@ pub(super) fn run(
     Ok(Report::new(effect.unwrap_or_else(|| text(&method.returns, &answer)), json))
 }
 
+/// Sends the call as a payment, through the wallet's journal, and prints the verified answer.
+fn call_paying(
+    session: &Session,
+    signer: &Signing,
+    method: &Method,
+    request: &Request,
+    patience: Duration,
+) -> Result<Report, Failure> {
+    let network = session.pinned()?;
+    let fee = if network.fee() > Amount::ZERO { format!(" and a fee of {}", network.fee()) } else { String::new() };
+    signer.announce(&format!("{} and a payment of {}{fee}", method.name, request.amount));
+    let (mut report, answer) =
+        pay(network, &session.remote, &signer.key, request, patience).map_err(|mut failure| {
+            let is_poor = [ErrorKind::InsufficientFunds, ErrorKind::UnknownAccount]
+                .iter()
+                .any(|kind| failure.kind == kind.word());
+            if is_poor && failure.reported.is_none() {
+                let key = session.show(&signer.key.public().address());
+                failure.message.push_str(&format!("\nsend money to {key}, or sign with another key (--from NAME)"));
+            }
+            failure
+        })?;
+    let answer = values::read(&method.returns, &answer, session.hrp);
+    let is_resumed = report.json.get("resumed") == Some(&json!(true));
+    say(resumed(is_resumed, request.idempotency_key.is_some()).trim_start());
+    report.human = text(&method.returns, &answer);
+    report.json.as_object_mut().and_then(|fields| fields.insert("answer".into(), answer));
+    Ok(report)
+}
+
 /// Asks before a call that cannot be undone, as the commands for these methods do. Returns what to print instead of the answer.
 fn confirm_registry_call(
     session: &Session,
@@ -50,6 +100,10 @@ fn confirm_registry_call(
     match flags.arguments.as_slice() {
         [object] if method == RegistryMethod::Seal as u32 => {
             storage::confirm_seal(session, signer, object, flags.yes).map(Some)
+        }
+        [object, owner] if method == RegistryMethod::HandOver as u32 => {
+            let confirmed = ownership::confirm_hand_over(session, signer, object, &session.parse(owner)?, flags.yes);
+            confirmed.map(|(_, effect)| Some(effect))
         }
         [object] if method == RegistryMethod::Remove as u32 => {
             preview::confirm_removal(session, &session.parse(object)?, flags.yes).map(|()| None)
@@ -96,7 +150,8 @@ fn offers(object: &Known) -> Report {
     let method = |method: &Method| {
         let kind = match method.kind {
             MethodKind::Getter => "reads  ",
-            MethodKind::Mutator => "changes",
+            MethodKind::Mutator if method.payable => "payable",
+            MethodKind::Mutator | MethodKind::Reply => "changes",
             MethodKind::Init => "creates",
             MethodKind::Receiver => {
                 return format!("  takes payments, and has {}  {}", object.info.balance.0, method.text);

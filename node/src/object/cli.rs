@@ -1,8 +1,9 @@
 //! The command line of `smt-node object …`.
 
-use crate::wallet::cli::Common;
+use crate::wallet::cli::{Common, Once, parse_amount};
 use clap::{Args, Subcommand};
 use smt_codegen::{Language, Library};
+use smt_types::Amount;
 use smt_wallet::keystore::KeyName;
 use smt_wallet::secret::PassphraseSource;
 use std::path::PathBuf;
@@ -40,7 +41,7 @@ pub enum Action {
     Publish(Publish),
     /// Create another object that runs a published program
     Create(Create),
-    /// Show an object or a key, with its storage and deposit
+    /// Show an object or a key, with its storage, its deposit and its pending messages
     Show(Show),
     /// Buy storage for an object or a key. Anybody may pay for it
     Fund(Fund),
@@ -48,6 +49,10 @@ pub enum Action {
     Release(Release),
     /// Delete an object or a program, and get its deposit back
     Remove(Remove),
+    /// Make another key, or an object, the owner of an object
+    HandOver(HandOver),
+    /// Run the reply methods of an object again that have failed. Anybody may do this
+    Retry(Retry),
     /// Call a method. Without a method, list what the object offers
     Call(Call),
     /// Show the answer of a method that only reads, and again whenever it changes
@@ -114,6 +119,12 @@ pub enum Template {
     Vote,
     /// Accounts that users sign in to with a passkey
     Passkey,
+    /// A fungible token
+    Token,
+    /// An exchange between two tokens
+    Exchange,
+    /// Numbered content that is owned and sold
+    Inscriptions,
 }
 
 /// Flags of `object dev`.
@@ -172,6 +183,9 @@ pub struct Publish {
     /// Upgrade this object instead of creating one. First the upgrade is tried out on a copy of its state
     #[arg(long, value_name = "OBJECT")]
     pub upgrade: Option<String>,
+    /// Create the object in the shard and the family of this address, so that it can call the objects of that family
+    #[arg(long, value_name = "ADDRESS", conflicts_with = "upgrade")]
+    pub near: Option<String>,
     /// The new object's storage.
     #[command(flatten)]
     pub quota: FirstQuota,
@@ -192,6 +206,9 @@ pub struct Create {
     /// Arguments of the program's `init`, as for `call`
     #[arg(value_name = "ARGUMENT", allow_negative_numbers = true)]
     pub arguments: Vec<String>,
+    /// Create the object in the shard and the family of this address, so that it can call the objects of that family
+    #[arg(long, value_name = "ADDRESS")]
+    pub near: Option<String>,
     /// The new object's storage.
     #[command(flatten)]
     pub quota: FirstQuota,
@@ -271,6 +288,37 @@ pub struct Remove {
     pub signer: Signer,
 }
 
+/// Flags of `object hand-over`.
+#[derive(Debug, Args)]
+pub struct HandOver {
+    /// Address of an object that you own
+    #[arg(value_name = "OBJECT")]
+    pub object: String,
+    /// The new owner: the name of one of your keys, or the address of a key or of an object in the same family
+    #[arg(value_name = "OWNER")]
+    pub owner: String,
+    /// Hand the object over without asking
+    #[arg(long)]
+    pub yes: bool,
+    /// The key that signs.
+    #[command(flatten)]
+    pub signer: Signer,
+}
+
+/// Flags of `object retry`.
+#[derive(Debug, Args)]
+pub struct Retry {
+    /// Address of the object
+    #[arg(value_name = "OBJECT")]
+    pub object: String,
+    /// Number of the message whose reply has failed [default: all that `object show` lists]
+    #[arg(value_name = "NUMBER")]
+    pub number: Option<u64>,
+    /// The key that signs.
+    #[command(flatten)]
+    pub signer: Signer,
+}
+
 /// Flags of `object call`.
 #[derive(Debug, Args)]
 pub struct Call {
@@ -286,7 +334,13 @@ pub struct Call {
     /// For getters: the answer includes every change that any client has seen before
     #[arg(long)]
     pub confirmed: bool,
-    /// For the registry: seal, upgrade or remove an object without asking
+    /// For payable methods: send so many base units with the call. If the object refuses, they come back
+    #[arg(long, value_name = "AMOUNT", value_parser = parse_amount)]
+    pub pay: Option<Amount>,
+    /// Whether a call with money continues an earlier one.
+    #[command(flatten)]
+    pub once: Once,
+    /// For the registry: seal, upgrade, hand over or remove an object without asking
     #[arg(long)]
     pub yes: bool,
     /// Longest time to wait, in seconds. If the outcome is not known by then, repeat the command: it continues the same call

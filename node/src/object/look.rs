@@ -6,11 +6,12 @@ use super::session::{Known, Session, method, usage};
 use super::values::{self, shortened, text};
 use serde_json::{Value, json};
 use smt_api::methods;
-use smt_api::schema::{AnswerEvent, ObjectStateQuery, OperationRecord, OperationsQuery, ReplayQuery, Touched};
+use smt_api::schema::{AnswerEvent, ObjectStateQuery, OperationRecord, OperationsQuery, Origin, ReplayQuery, Touched};
 use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_base::output::{self, Failure, Report, one_line, say};
 use smt_client::blocking::block_on;
-use smt_ledger::objects::{MethodKind, Named, Plain, Type};
+use smt_ledger::objects::{INIT, MethodKind, Named, Plain, Type};
+use smt_types::registry::RETRY;
 use std::time::Duration;
 
 /// Pause between two looks.
@@ -91,9 +92,16 @@ pub(super) fn line(session: &Session, object: &Known, record: &OperationRecord) 
 
 /// An operation for people. `show` formats each value.
 fn operation(session: &Session, object: &Known, record: &OperationRecord, show: fn(&str) -> String) -> String {
-    let method = object.description.method(record.method);
+    let is_bare_reply = record.origin == Origin::Reply && record.method == 0;
+    let method = object.description.method(record.method).filter(|_| !is_bare_reply);
     let call = method.map_or_else(
-        || record.amount.map_or(format!("method {}", record.method), |amount| format!("payment of {}", amount.0)),
+        || match record.origin {
+            Origin::Payment => "payment".to_owned(),
+            _ if is_bare_reply => "no method".to_owned(),
+            _ if record.method == RETRY => "retry of a reply".to_owned(),
+            _ if record.method == INIT => "creation".to_owned(),
+            _ => format!("method {}", record.method),
+        },
         |method| {
             let arguments = values::read_arguments(method, &record.arguments.0, session.hrp);
             let values = arguments.as_array().map(|all| {
@@ -116,7 +124,17 @@ fn operation(session: &Session, object: &Known, record: &OperationRecord, show: 
         }
         (None, None) => String::new(),
     };
-    let mut lines = vec![format!("{}  {}  {call} -> {outcome}", record.ordinal.0, record.caller.0)];
+    let money = record.amount.filter(|amount| amount.0 > 0 && !(method.is_some() && record.origin == Origin::Payment));
+    let money = money.map(|amount| format!(" with {amount}")).unwrap_or_default();
+    let what = match record.origin {
+        // The record has neither the arguments nor the answer of such a call.
+        Origin::Call => {
+            format!("call within an operation of another object: {}", method.map_or(&call, |method| &method.name))
+        }
+        Origin::Reply => format!("reply{money}: {call} -> {outcome}"),
+        _ => format!("{call}{money} -> {outcome}"),
+    };
+    let mut lines = vec![format!("{}  {}  {what}", record.ordinal.0, record.caller.0)];
     let log = record.log.iter().flatten().map(|line| format!("    {line}"));
     let events = record.events.iter().flatten();
     let event = events.map(|event| {
@@ -126,6 +144,9 @@ fn operation(session: &Session, object: &Known, record: &OperationRecord, show: 
         format!("    event {}: {}", event.name, show(&read.unwrap_or_else(|| hex::encode(&event.value.0))))
     });
     let sent = record.sent.iter().flatten().map(|sent| match sent.method {
+        _ if sent.reply == Some(true) && sent.amount.0 > 0 => format!("    returned {} to {}", sent.amount, sent.to.0),
+        _ if sent.reply == Some(true) => format!("    replied to {}", sent.to.0),
+        Some(method) if sent.amount.0 > 0 => format!("    sent {} for method {method} to {}", sent.amount, sent.to.0),
         Some(method) => format!("    sent a message for method {method} to {}", sent.to.0),
         None => format!("    paid {} to {}", sent.amount.0, sent.to.0),
     });

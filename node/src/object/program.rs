@@ -68,7 +68,7 @@ impl Session {
 
     /// The module with this hash, from the shard of `object`.
     pub(super) fn module(&self, program: Digest, object: &Address) -> Result<Vec<u8>, Failure> {
-        let is_elsewhere = self.registry_for(object) != self.registry()?;
+        let is_elsewhere = !self.shard()?.contains(object);
         let object = is_elsewhere.then(|| AddressText(self.show(object)));
         let module = self.remote.call::<methods::GetProgram>(&ProgramQuery { program: program.into(), object })?.module;
         if program_hash(&module.0) != program {

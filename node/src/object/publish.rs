@@ -136,7 +136,9 @@ pub(super) fn create_object(
     arguments: &[u8],
     count: u32,
 ) -> Result<Address, Failure> {
-    let answer = call(session, signer, RegistryMethod::Create, &(bytes(&program.0), bytes(arguments)));
+    let mut values = vec![bytes(&program.0), bytes(arguments)];
+    values.extend(session.near.map(|near| bytes(&near.0)));
+    let answer = call(session, signer, RegistryMethod::Create, &values);
     let answer = answer.map_err(|mut failure| {
         if failure.exit == Exit::Failed {
             failure.message.insert_str(0, "creating the object and running its `init` failed: ");

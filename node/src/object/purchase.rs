@@ -79,7 +79,7 @@ impl Purchase {
         Ok(purchase)
     }
 
-    /// Pays with the signer's key or its sponsor, and waits until the quota has grown.
+    /// Pays with the signer's key or its sponsor, and waits for the registry's answer.
     pub(super) fn make(&self, session: &Session, signer: &Signing) -> Result<(), Failure> {
         // Computed here, so that a node cannot name another payee.
         let inside = if self.holder.is_object() { self.holder } else { session.registry()? };
@@ -87,15 +87,20 @@ impl Purchase {
         let memo = funding_memo(&self.holder, Some(self.target)).into_bytes();
         let request = Request::new(payee, self.deposit, memo);
         let (network, sponsor) = (session.pinned()?, self.sponsor(session, signer)?);
-        let paid = pay(network, &session.remote, sponsor.as_ref().unwrap_or(&signer.key), &request);
-        let paid = paid.map_err(|failure| self.explain(session, signer, failure))?;
-        let grown = session.await_quota(&self.holder, PATIENCE, |quota| quota.units >= self.target)?;
-        paid.reported.map_or(Ok(()), |payment| payment.note())?;
-        grown.map(drop).ok_or_else(|| {
-            let text = "the payment is final, but the quota has not reached its size: the shard is busy, or the price has risen. \
-                        The registry returns what it does not use. Repeat the command to buy what is missing";
-            Failure::text(Exit::Unfinished, "not_funded", text)
-        })
+        let reported = match pay(network, &session.remote, sponsor.as_ref().unwrap_or(&signer.key), &request, PATIENCE)
+        {
+            Ok((paid, _)) => paid.reported,
+            // Somebody else has bought the units meanwhile, and the registry returns the deposit.
+            Err(mut refused) if refused.kind == "already_funded" => refused.reported.take(),
+            Err(failure) => return Err(self.explain(session, signer, failure)),
+        };
+        reported.map_or(Ok(()), |payment| payment.note())?;
+        if session.quota(&self.holder)?.units < self.target {
+            let text =
+                "the price has risen, so the deposit has bought fewer units. Repeat the command to buy what is missing";
+            return Err(Failure::text(Exit::Unfinished, "not_funded", text));
+        }
+        Ok(())
     }
 
     /// The wallet's only key, if the user has named no key and only that one can pay.

@@ -1,9 +1,10 @@
-//! Calls the registry of the node's shard, and asks the user before a call that cannot be undone.
+//! Calls a registry, and asks the user before a call that cannot be undone.
 
 use super::operate::{PATIENCE, Signing};
 use super::session::{Known, Session, usage};
 use smt_base::output::{Exit, Failure, ask};
 use smt_ledger::objects::RegistryMethod;
+use smt_types::Address;
 use std::io::IsTerminal;
 
 /// What a command says that it signs.
@@ -15,11 +16,23 @@ pub(super) fn call(
     method: RegistryMethod,
     arguments: &impl serde::Serialize,
 ) -> Result<Vec<u8>, Failure> {
+    call_at(session.registry()?, signer, method, arguments)
+}
+
+pub(super) fn call_at(
+    registry: Address,
+    signer: &Signing,
+    method: RegistryMethod,
+    arguments: &impl serde::Serialize,
+) -> Result<Vec<u8>, Failure> {
+    signer.announce(CALLS);
+    Ok(signer.operate((registry, method as u32, &encode(arguments)?), PATIENCE)?.answer)
+}
+
+pub(super) fn encode(arguments: &impl serde::Serialize) -> Result<Vec<u8>, Failure> {
     let mut bytes = Vec::new();
     ciborium::into_writer(arguments, &mut bytes).map_err(|error| usage(error.to_string()))?;
-    signer.announce(CALLS);
-    let done = signer.operate((session.registry()?, method as u32, &bytes), PATIENCE)?;
-    Ok(done.answer)
+    Ok(bytes)
 }
 
 /// Fails if the object belongs to another key than the signer's.

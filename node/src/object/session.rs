@@ -28,6 +28,8 @@ pub(super) struct Session {
     pub(super) remote: Remote,
     pub(super) info: NodeInfo,
     pub(super) hrp: Hrp,
+    /// New objects join the family of this address.
+    pub(super) near: Option<Address>,
     choice: Choice,
     pinned: OnceLock<Network>,
 }
@@ -38,6 +40,13 @@ pub(super) struct Known {
     pub(super) address: Address,
     pub(super) info: ObjectInfo,
     pub(super) description: Description,
+}
+
+impl Known {
+    /// The name of a method, or its id if the program no longer has it.
+    pub(super) fn method_name(&self, id: u32) -> String {
+        self.description.method(id).map_or_else(|| id.to_string(), |found| found.name.clone())
+    }
 }
 
 /// A wrong command line. The text may have names from a description.
@@ -52,12 +61,25 @@ impl Session {
         let hrp = Hrp::parse(&info.address_prefix);
         let hrp =
             hrp.ok_or_else(|| Failure::text(Exit::Failed, "protocol", "the node has an unknown address prefix"))?;
-        let session = Session { remote, info, hrp, choice: choice.clone(), pinned: OnceLock::new() };
+        let session = Session { remote, info, hrp, near: None, choice: choice.clone(), pinned: OnceLock::new() };
         let is_development = NetworkKind::of_number(NetworkId(session.info.network)) == NetworkKind::Development;
         if session.remote.name().is_some() || !is_development {
             session.pinned()?;
         }
         Ok(session)
+    }
+
+    /// The same session, but it publishes programs in the shard of this address, and creates objects in its family.
+    pub(super) fn near(self, address: Option<&str>) -> Result<Session, Failure> {
+        let near = address.map(|text| self.parse(text)).transpose()?;
+        let (shard, own) = (near.map(|near| near.shard(self.info.level)), self.shard()?);
+        // A node reports a key's quota only in its own shard, and a purchase depends on that quota.
+        if let Some(shard) = shard.filter(|shard| *shard != own && self.prices().is_some()) {
+            return Err(usage(format!(
+                "the object needs storage in shard {shard}: name a node of that shard with --rpc"
+            )));
+        }
+        Ok(Session { near, ..self })
     }
 
     /// The node's network as the wallet has pinned it, unless the node has misstated it. With another network's number, it would get
@@ -114,14 +136,15 @@ impl Session {
     }
 
     /// The node's shard.
-    fn shard(&self) -> Result<ShardAddress, Failure> {
+    pub(super) fn shard(&self) -> Result<ShardAddress, Failure> {
         let unknown = |_| Failure::text(Exit::Failed, "protocol", "the node names a shard that its network lacks");
         convert::shard(&self.info.shard, self.info.level).map_err(unknown)
     }
 
-    /// The registry of the node's shard. Built-in objects' addresses are computed here, so that a node cannot name another object.
+    /// The registry of the node's shard, unless [`Session::near`] has chosen another. Built-in objects' addresses are computed here, so that
+    /// a node cannot name another object.
     pub(super) fn registry(&self) -> Result<Address, Failure> {
-        self.shard().map(registry_of)
+        self.near.map_or_else(|| self.shard().map(registry_of), |near| Ok(self.registry_for(&near)))
     }
 
     /// The registry that knows an object.

@@ -2,10 +2,10 @@
 
 use super::cli::{Fund, Release, Remove};
 use super::operate::Signing;
-use super::preview;
 use super::purchase::{Purchase, units};
 use super::registry::{bytes, call, check_owner, confirm};
 use super::session::{Session, usage};
+use super::{preview, replies};
 use serde_json::json;
 use smt_api::error::ErrorKind;
 use smt_api::schema::{QUOTA_PROGRAMS_MAX, QuotaInfo, ScheduleError};
@@ -50,9 +50,9 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
         lines.extend(info.program.map(|program| ("program", program.to_string())));
         lines.extend(info.owner.as_ref().map(|owner| ("owner", format!("{}{sealed}", owner.0))));
         lines.push(("balance", info.balance.0.to_string()));
+        lines.extend(replies::pending(object));
         if let Some(ScheduleError { method, failures, ordinal, error, next_us }) = &info.schedule_error {
-            let name =
-                object.description.method(*method).map_or_else(|| method.to_string(), |found| found.name.clone());
+            let name = object.method_name(*method);
             let times = if *failures == 1 { "once".to_owned() } else { format!("{failures} times in a row") };
             let next = if next_us.is_some() { "will run again" } else { "does not repeat" };
             lines.push(("schedule", format!("`{name}` has failed {times}, last at ordinal {ordinal}, and {next}")));

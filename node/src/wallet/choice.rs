@@ -72,7 +72,9 @@ impl Choice {
             }
             (Some(hash), _) => hash,
             (None, Some((_, named))) => named.genesis_hash,
-            (None, None) => return Err(missing("no network is chosen (--network NAME)")),
+            (None, None) => {
+                return Err(missing("no network is chosen (--network NAME), or it is a development network"));
+            }
         };
         match self.dir().map(|dir| Network::by_hash(&dir, hash)) {
             Err(_) | Ok(Err(NetworkError::Unknown(_))) => {

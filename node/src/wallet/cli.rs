@@ -73,7 +73,7 @@ pub enum Action {
     Finish(Finish),
     /// List an account's payments, newest first
     History(History),
-    /// Fetch a payment's receipt and verify it
+    /// Fetch the receipt of a payment, of an object's reply or of an operation, and verify it
     Receipt(FetchReceipt),
     /// Sign a payment offline, to submit it later. `wallet send` submits it before any later payment
     Sign(Sign),
@@ -249,9 +249,10 @@ fn parse_sum(text: &str) -> Result<Sum, String> {
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct Until {
-    /// Wait until the payment reaches this stage
-    #[arg(long, value_enum, value_name = "STAGE", default_value = "final")]
-    pub wait: Wait,
+    /// Wait until the payment reaches this stage. At an object, each stage after final includes the object's answer or refusal
+    /// [default: final; credited if the payee is an object]
+    #[arg(long, value_enum, value_name = "STAGE")]
+    pub wait: Option<Wait>,
     /// Longest time to wait, in seconds [default: 30; for proven 300]
     #[arg(long, value_name = "SECONDS")]
     pub timeout: Option<u32>,
@@ -261,9 +262,12 @@ pub struct Until {
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct Once {
-    /// Your name for this payment, such as an order's number. All commands with the same key make one payment, for ever
+    /// Your name for this payment, such as an order's number. All commands with the same key make one payment
     #[arg(long, value_name = "TEXT", conflicts_with = "again")]
     pub idempotency_key: Option<String>,
+    /// How far back to search for a public payment that another device has made with that key. 0 turns the search off
+    #[arg(long, value_name = "SECONDS", default_value_t = smt_client::send::IDEMPOTENCY_PERIOD.as_secs(), requires = "idempotency_key")]
+    pub idempotency_period: u64,
     /// Pay again, even if the outcome of an earlier equal payment is unknown
     #[arg(long)]
     pub again: bool,
@@ -331,9 +335,15 @@ pub struct History {
 /// Flags of `wallet receipt`.
 #[derive(Debug, Args)]
 pub struct FetchReceipt {
-    /// The payment's id, 64 hex digits
+    /// The id of the payment or operation, 64 hex digits
     #[arg(value_parser = parse_digest)]
     pub id: Digest,
+    /// For an object's payment or an operation: fetch the receipt from the history of this payee, payer or object
+    #[arg(long, value_name = "NAME|ADDRESS")]
+    pub at: Option<String>,
+    /// For a key's payment to an object: fetch the receipt of the object's answer or refusal
+    #[arg(long, conflicts_with = "at")]
+    pub outcome: bool,
     /// Write the receipt to this file in binary form, or to standard output with -
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
@@ -436,7 +446,7 @@ pub enum Wait {
     Received,
     /// A quorum has voted for it
     Certified,
-    /// Paid, irrevocably
+    /// Paid, irrevocably. An object can still refuse the money and return it
     Final,
     /// It is part of its shard's epoch cut
     Snapshotted,
@@ -459,7 +469,7 @@ impl From<Wait> for Progress {
     }
 }
 
-fn parse_amount(text: &str) -> Result<Amount, String> {
+pub(crate) fn parse_amount(text: &str) -> Result<Amount, String> {
     Amount::parse(text)
         .ok_or_else(|| "expected a whole number of base units below 2^64, without sign or leading zeros".into())
 }

@@ -15,12 +15,14 @@ pub use proofs::verify;
 use super::choice::Choice;
 use super::cli::private::CreatePool;
 use super::cli::{Action, Common, Payer, Prefix, ReceiptAction, ReceiptCommand, Send, WalletCommand};
+use ciborium::Value as Cbor;
 use smt_api::error::ErrorKind;
 use smt_base::durable;
-use smt_base::output::{Exit, Failure, Report, finish, say};
+use smt_base::output::{Exit, Failure, Report, finish, one_line, say};
 use smt_pool::PrivateAddress;
 use smt_private::{Node, PoolKey};
 use smt_types::address::Hrp;
+use smt_types::payment::read_call;
 use smt_types::{Address, Digest, NetworkId};
 use smt_wallet::keystore::{KeyEntry, KeyName, Keystore};
 use smt_wallet::network::{Network, NetworkError};
@@ -231,14 +233,35 @@ fn check_prefix(found: Hrp, wanted: Hrp, what: &str) -> Result<(), Failure> {
     Ok(())
 }
 
-/// A memo as quoted text after two spaces, or as hex if it has control characters; empty for an empty memo.
+/// A memo after two spaces: as a call, as quoted text, or as hex if it has control characters. Empty for an empty memo.
 fn memo_text(memo: &[u8]) -> String {
+    if let Some((method, arguments)) = read_call(memo) {
+        return call_text(&format!("method {method}"), arguments);
+    }
     match std::str::from_utf8(memo) {
         _ if memo.is_empty() => String::new(),
         // Others write memos: control characters could manipulate the terminal.
         Ok(text) if !text.chars().any(char::is_control) => format!("  {text:?}"),
         _ => format!("  0x{}", hex::encode(memo)),
     }
+}
+
+fn call_text(method: &str, arguments: &[u8]) -> String {
+    let arguments = cbor_text(arguments);
+    let list = arguments.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
+    one_line(&format!("  calls {method}({})", list.unwrap_or(&arguments)))
+}
+
+/// A value whose type is unknown here, because a receipt does not have the program's description.
+fn cbor_text(bytes: &[u8]) -> String {
+    fn show(value: &Cbor) -> String {
+        match value {
+            Cbor::Bytes(bytes) => format!("0x{}", hex::encode(bytes)),
+            Cbor::Array(items) => format!("[{}]", items.iter().map(show).collect::<Vec<_>>().join(", ")),
+            other => serde_json::to_string(other).unwrap_or_else(|_| format!("{other:?}")),
+        }
+    }
+    ciborium::from_reader(bytes).map_or_else(|_| format!("0x{}", hex::encode(bytes)), |value| show(&value))
 }
 
 fn read_input(path: &Path, max: usize) -> Result<Vec<u8>, Failure> {

@@ -48,6 +48,15 @@ fn calls_that_can_never_run_keep_no_other_client_of_a_follower_waiting() {
 
 #[test]
 #[ignore = "slow: scripts/test networks"]
+fn watches_at_a_follower_change_together() {
+    let _turn = turn();
+    let (home, _, network, net) = meshed("1");
+    let (_follower, following) = network.follower(&home, ShardAddress::ROOT, |_| {});
+    crate::network_watches::check_watches_change_together(&net.endpoints[0], &following);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
 fn a_stranger_who_fills_his_share_freezes_no_watch_and_holds_up_no_will_of_others() {
     const STRANGER: &str = "192.0.2.1";
     let _turn = turn();
@@ -116,16 +125,18 @@ fn an_answer_that_is_too_long_to_be_forwarded_fails_only_its_own_call() {
     let reading = Operation { fuel: 10_000_000, ..caller.sign("2", &[0; 0]).operation }.sign(&caller.key);
     let ordinal = net.endpoints[0].operate(&reading).unwrap().ordinal;
 
-    // This call waits for seq 1 of its lane, so it is under way during the replay.
     let mut socket = Socket::open(following.client.url());
-    let waiting = hex::encode(Caller { seq: 2, ..caller.clone() }.sign("1", &[256]).to_bytes());
-    socket.send(1, "smt_submitOperation", json!({ "operation": waiting, "timeout_ms": LONG_MS }));
-    eventually("the replay is refused as too long", LONG, || {
+    let replay = |socket: &mut Socket| {
         socket.send(2, "smt_replayOperation", json!({ "object": caller.object, "ordinal": ordinal }));
         let reply = socket.next();
-        assert_eq!(reply["id"], 2, "{reply}");
         Some(()).filter(|()| reply["error"]["data"]["kind"] == "response_too_large").ok_or(reply)
-    });
+    };
+    eventually("the replay is refused as too long", LONG, || replay(&mut socket));
+
+    // This call waits for seq 1 of its lane, so it is under way during another replay.
+    let waiting = hex::encode(Caller { seq: 2, ..caller.clone() }.sign("1", &[256]).to_bytes());
+    socket.send(1, "smt_submitOperation", json!({ "operation": waiting, "timeout_ms": LONG_MS }));
+    replay(&mut socket).unwrap();
     caller.seq = 1;
     net.endpoints[0].operate(&caller.sign("1", &[256])).unwrap();
     assert!(socket.next()["error"].is_null());

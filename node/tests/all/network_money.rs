@@ -7,7 +7,7 @@ use crate::support::times::Times;
 use ciborium::Value;
 use serde_json::json;
 use smt_api::methods;
-use smt_api::schema::{ByAddress, Direction, OperationQuery, OperationsQuery, Origin, WaitFor};
+use smt_api::schema::{ByAddress, Direction, OperationQuery, OperationRecord, OperationsQuery, Origin, WaitFor};
 use smt_api::wire::AddressText;
 use smt_types::{Address, Bounded, Payment, ShardAddress, SignedPayment};
 use std::time::{Duration, Instant, SystemTime};
@@ -77,8 +77,8 @@ fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
 
     let query = OperationsQuery { object: escrow.clone(), from: None, before: None, limit: None };
     let all = eventually("operations", LONG, || at.client.call::<methods::GetOperations>(&query)).operations;
-    let found: Vec<_> =
-        all.iter().map(|ran| (ran.origin, ran.sent.as_ref().map_or(0, |sent| sent[0].amount.0))).collect();
+    let spent = |ran: &OperationRecord| ran.sent.iter().flatten().map(|sent| sent.amount.0).sum::<u64>();
+    let found: Vec<_> = all.iter().map(|ran| (ran.origin, spent(ran))).collect();
     let (signed, paid) = (Origin::Signed, Origin::Payment);
     assert_eq!(
         found,
@@ -90,16 +90,21 @@ fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
     let history = |address: AddressText, direction| {
         let query = serde_json::from_value(json!({ "address": address })).unwrap();
         let entries = at.client.call::<methods::GetAccountHistory>(&query).unwrap().entries.into_iter();
-        entries.filter(|row| row.direction == direction).map(|row| (row.amount.0, row.memo.0[0])).collect::<Vec<_>>()
+        entries
+            .filter(|row| row.direction == direction)
+            .map(|row| (row.amount.0, row.memo.0.first().copied()))
+            .collect::<Vec<_>>()
     };
-    assert_eq!(history(seller.text(), Direction::In), [(100, b'0')]);
-    assert_eq!(history(buyer.text(), Direction::In), [(70, b'1'), (99, b'0')]);
-    assert_eq!(history(escrow.clone(), Direction::Out), [(70, b'1'), (100, b'0'), (99, b'0')]);
+    assert_eq!(history(seller.text(), Direction::In), [(100, Some(b'0'))]);
+    assert_eq!(history(buyer.text(), Direction::In), [(70, Some(b'1')), (99, None)]);
+    assert_eq!(history(escrow.clone(), Direction::Out), [(70, Some(b'1')), (100, Some(b'0')), (99, None)]);
 }
 
 /// What a trader has counted: held, planned, rung, told, heard, faults.
 fn counts(endpoint: &Endpoint, trader: &AddressText) -> [u64; 6] {
-    serde_json::from_value(endpoint.read(trader, "1", &json!([]))[0].take()).unwrap()
+    let all: [u64; 8] = serde_json::from_value(endpoint.read(trader, "1", &json!([]))[0].take()).unwrap();
+    let [held, planned, rung, told, heard, faults, ..] = all;
+    [held, planned, rung, told, heard, faults]
 }
 
 #[test]

@@ -7,9 +7,10 @@ use serde_json::{Value, json};
 use smt_api::methods;
 use smt_api::schema::{ReadObject, WaitFor};
 use smt_api::wire::{AddressText, HexBytes};
-use smt_attacks::{Source, data};
+use smt_attacks::{Source, data, while_fuel};
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 pub const RUNS: &str = "smt_getter_runs_total";
 const LOOKS: &str = "smt_subscription_lookups_total";
@@ -124,6 +125,82 @@ fn getter_that_reads_the_time_follows_it() {
     let read = ReadObject { object: clock, method: 1, arguments: cbor(&json!([])), read: None, after: None };
     let now = from_cbor(&at.client.call::<methods::ReadObject>(&read).unwrap().answer);
     assert!(now.as_u64().unwrap().swap_bytes() > times[2], "a read is not served from the cache");
+}
+
+/// Checks that a connection at `at` shows only equal answers of three getters, while a writer at `home` keeps raising them together.
+///
+/// Two of the getters are expensive, so their watches pause for different times and seldom run on the same state.
+pub fn check_watches_change_together(home: &Endpoint, at: &Endpoint) {
+    let wallet = tempfile::tempdir().unwrap();
+    // The memory has the keys at 100, and at 200 the head of a number in CBOR, which the value follows.
+    let read = |key| format!("(drop (call $read (i32.const {key}) (i32.const 1) (i32.const 201) (i32.const 8)))");
+    let write = |key| format!("(call $write (i32.const {key}) (i32.const 1) (i32.const 201) (i32.const 8))");
+    let raise = "(i64.store (i32.const 201) (i64.add (i64.load (i32.const 201)) (i64.const 1)))";
+    let show = |key, fuel: u64| {
+        let spend = while_fuel(smt_ledger::objects::MAX_FUEL - fuel, "");
+        format!("{} {spend} (call $answer (i32.const 200) (i32.const 9))", read(key))
+    };
+    let both =
+        format!("{} {raise} {} {} (call $answer (i32.const 200) (i32.const 9))", read(100), write(100), write(101));
+    let methods = vec![(1, both), (2, show(100, 0)), (3, show(101, 3_000_000)), (4, show(100, 4_700_000))];
+    let path = wallet.path().join("pair.wasm");
+    let more = data(100, b"ab") + &data(200, &[0x1b]);
+    std::fs::write(&path, Source { methods, more, ..Source::new(&[]) }.module()).unwrap();
+    let made = object(home, &wallet, &["publish", path.to_str().unwrap()]);
+    let pair: AddressText = made["object"].as_str().unwrap_or_else(|| panic!("{made}")).into();
+    eventually("the object is known", LONG, || {
+        at.client.call::<methods::GetObject>(&smt_api::schema::ObjectQuery { object: pair.clone() })
+    });
+
+    let (mut socket, mut shown) = (Socket::open(at.client.url()), BTreeMap::new());
+    let mut next_change = |socket: &mut Socket| loop {
+        let params = notification(socket);
+        let answer = params["event"]["answer"].as_str().unwrap_or_else(|| panic!("{params}"));
+        let count = u64::from_str_radix(&answer[2..], 16).unwrap().swap_bytes();
+        shown.insert(params["subscription"].to_string(), count);
+        if params["more"] != true {
+            assert!(shown.values().all(|other| *other == count), "{shown:?}");
+            return (shown.len(), count);
+        }
+    };
+    let (is_over, began) = (AtomicBool::new(false), Instant::now());
+    let last = std::thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            let mut caller = Caller { object: pair.clone(), ..Caller::new(home, Rng(5).key()) };
+            while !is_over.load(Ordering::Relaxed) && began.elapsed() < LONG {
+                caller.call(home, "1", &json!([]));
+            }
+            caller.seq
+        });
+        for (watches, method) in (1..).zip([2, 3, 4]) {
+            // One of them gets its answers in JSON.
+            let mut params = getter(&pair, method, json!([]));
+            params["patches"] = json!(method != 3);
+            socket.send(1, "smt_subscribe", params);
+            while next_change(&mut socket).0 < watches {}
+            (0..6).for_each(|_| assert_eq!(next_change(&mut socket).0, watches));
+        }
+        is_over.store(true, Ordering::Relaxed);
+        let last = writer.join().unwrap();
+        // There must be one more change, whatever the watcher has seen.
+        Caller { object: pair.clone(), ..Caller::new(home, Rng(6).key()) }.call(home, "1", &json!([]));
+        last + 1
+    });
+    while next_change(&mut socket) != (3, last) {}
+}
+
+#[test]
+fn watches_of_one_object_change_together() {
+    let local = Local::start(1, 3, 500);
+    check_watches_change_together(&local.net.endpoints[0], &local.net.endpoints[0]);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn watches_of_an_object_in_another_shard_change_together() {
+    let local = Local::start(3, 3, 500);
+    let (net, shards) = (&local.net, local.net.shards());
+    check_watches_change_together(net.at(node(shards[0], 0)), net.at(node(shards[1], 0)));
 }
 
 #[test]

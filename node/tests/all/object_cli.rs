@@ -103,7 +103,7 @@ fn an_endpoint_cannot_choose_what_is_signed() {
     }
     let query = OperationsQuery { object: sampler.into(), from: None, before: None, limit: None };
     let operations = local.net.endpoints[0].client.call::<methods::GetOperations>(&query).unwrap().operations;
-    assert_eq!(operations.len(), words.len());
+    assert_eq!(operations.len(), 1 + words.len(), "`init` has run, and then each call once");
 }
 
 #[test]

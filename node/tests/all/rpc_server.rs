@@ -50,6 +50,7 @@ impl Backend for Examples {
         get_transaction: ById => Transaction,
         get_counters: Empty => Counters,
         get_receipt: ById => ReceiptReply,
+        get_payer_receipts: PayerReceiptsQuery => PayerReceipts,
         get_proof: ByAddress => Proof,
         submit_operation: SubmitOperation => OperationResult,
         get_operation: OperationQuery => OperationRecord,
@@ -63,6 +64,8 @@ impl Backend for Examples {
         get_object_proof: ObjectProofQuery => Proof,
         get_payment_proof: ById => PaymentProof,
         get_seq_proof: ById => SeqProof,
+        get_outcome: OutcomeQuery => MessageOutcome,
+        get_history_receipt: RecordQuery => ReceiptReply,
         get_link: LinkQuery => Link,
         get_snapshot: SnapshotQuery => Snapshot,
         get_replica: ReplicaQuery => NodeInfo,
@@ -287,7 +290,7 @@ async fn every_method_of_the_table_is_served_and_takes_its_example() {
     for row in METHODS {
         let mut params = (row.params.example)();
         // An example has every optional field, but this one excludes `after`.
-        params.as_object_mut().map(|fields| fields.remove("before"));
+        params.as_object_mut().filter(|fields| fields.contains_key("after")).map(|fields| fields.remove("before"));
         let reply = call(server.local_addr(), row.name, params);
         if row.permission == Permission::Admin {
             assert_eq!(kind(&reply), ErrorKind::Unauthorized, "{reply}");

@@ -211,6 +211,22 @@ fn open_payments_are_listed_and_finished_and_a_key_pays_once() {
 }
 
 #[test]
+fn idempotency_key_holds_in_another_wallet_unless_its_search_is_off() {
+    let home = Home::new();
+    let send = |rest: &str| format!("wallet send --key-file @key --to {} --amount 5 --timeout 0 {rest}", payee());
+    let lose_journal = || std::fs::remove_dir_all(home.path("wallet")).unwrap();
+    let first = home.json(&send("--idempotency-key order"));
+    lose_journal();
+    let again = home.json(&send("--idempotency-key order"));
+    assert_eq!((&again["id"], &again["resumed"]), (&first["id"], &true.into()));
+    lose_journal();
+    home.node.prune_below(1);
+    assert_eq!(home.fails(&send("--idempotency-key other")), (Exit::Unfinished, "outcome_unknown".into()));
+    assert_eq!(home.node.applied().len(), 1);
+    assert_eq!(home.json(&send("--idempotency-key other --idempotency-period 0"))["seq"], "1");
+}
+
+#[test]
 fn endpoint_cannot_add_a_line_to_an_error() {
     let home = Home::new();
     for kind in [smt_api::ErrorKind::Overloaded, smt_api::ErrorKind::BadEncoding] {

@@ -1,6 +1,6 @@
 //! Private payments with the binary and real proofs: across kills, behind a lying endpoint, and from several wallets at once.
 
-mod proxy;
+pub mod proxy;
 mod search;
 pub mod user;
 

@@ -7,10 +7,10 @@ use crate::secret::SecretError;
 use serde_json::Value;
 use smt_api::error::ErrorKind;
 use smt_base::output::{Exit, Failure, Reported, chain, one_line};
-use smt_client::Error;
 use smt_client::journal::{Journal, JournalError, PlanError};
 use smt_client::network::ProofError;
 use smt_client::send::{SendError, Waits};
+use smt_client::{Error, Refusal};
 use smt_types::Seq;
 use smt_types::proof::Fate;
 
@@ -86,6 +86,13 @@ impl IntoFailure for Error {
         }
         let error = printable(self);
         Failure::new(if error.retryable { Exit::Unfinished } else { Exit::Failed }, &error.kind, &error)
+    }
+}
+
+impl IntoFailure for Refusal {
+    fn into_failure(self) -> Failure {
+        let text = format!("the object has refused the payment, so the amount comes back: {}", one_line(&self.text));
+        Failure::text(Exit::Failed, &self.kind, text).with("refused", true).with("paid", false)
     }
 }
 
@@ -177,6 +184,10 @@ impl IntoFailure for SendError {
             SendError::NextSeq { .. } => {
                 Failure::text(Exit::Unfinished, "next_seq_not_shown", format!("{error} (--rpc URL)"))
             }
+            SendError::Unsearched { seq, .. } => {
+                let text = format!("{error} (--rpc URL, --idempotency-period SECONDS)");
+                Failure::text(Exit::Unfinished, "outcome_unknown", text).with("unsearched_seq", seq.to_string())
+            }
             SendError::Equal { .. } => {
                 let text =
                     format!("{error}. To continue the first payment, omit --seq. To pay again anyway, add --again");
@@ -187,9 +198,12 @@ impl IntoFailure for SendError {
             }
             SendError::Dead { seq, id, fate } => {
                 let kind = if *fate == Fate::Void { ErrorKind::SlotVoid } else { ErrorKind::SeqUsed };
-                let text =
-                    format!("{error}\nto pay again, repeat the command; if it has an idempotency key, with a new one");
+                let text = format!("{error}\nto pay, send it again, with the same idempotency key if it had one");
                 with_payment(Failure::text(Exit::Failed, kind.word(), text), *seq, id.to_string())
+            }
+            SendError::Returned { seq, id, refusal, receipt } => {
+                let failure = refusal.clone().into_failure().with("reply_receipt", hex::encode(receipt));
+                with_payment(failure, *seq, id.to_string())
             }
             SendError::Unshown { seq, id, is_passed, .. } => {
                 let (exit, more) = if *is_passed {

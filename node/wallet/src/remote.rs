@@ -14,11 +14,13 @@ use smt_api::schema::{
 };
 use smt_base::output::{Exit, Failure};
 use smt_client::blocking::block_on;
-use smt_client::{Connection, Error, Key, Round};
+use smt_client::send::{Patience, Progress, await_reply};
+use smt_client::{Connection, Error, Key, Payment, Round};
 use smt_types::crypto::SecretKey;
-use smt_types::{Address, Digest, Genesis, SnapshotHeader};
+use smt_types::{Address, Digest, Genesis, PaymentId, SnapshotHeader};
 use std::path::Path;
 use std::sync::OnceLock;
+use std::time::Duration;
 
 /// The endpoints of a network. The first call connects, so a command that works offline needs none of them.
 #[derive(Clone, Debug)]
@@ -187,6 +189,23 @@ impl Remote {
         let endpoint = Round::new(&self.connection().map_err(Error::into_failure)?);
         let proven = block_on(network.object_value(&endpoint, object, key, &reply));
         proven.map_err(|error| Failure::new(Exit::Failed, "proof_refused", &error))
+    }
+
+    /// Waits for the reply of `object` to anybody's payment, and verifies its receipt.
+    ///
+    /// # Errors
+    /// The last endpoint's error.
+    pub fn reply(
+        &self,
+        network: &Network,
+        id: PaymentId,
+        object: Address,
+        timeout: Duration,
+    ) -> Result<Payment, Failure> {
+        let endpoint = Round::new(&self.connection().map_err(Error::into_failure)?);
+        let payment = (id, smt_client::Address::new(network.hrp(), object));
+        let reply = block_on(await_reply(&endpoint, network, payment, Patience::new(Progress::Credited, timeout)));
+        reply.map_err(Error::into_failure)
     }
 
     fn request<M: MethodDef>(&self, params: &M::Params) -> smt_client::Result<M::Reply> {

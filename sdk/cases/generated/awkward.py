@@ -9,6 +9,16 @@ from smt_client import Address, Answer, SharedObject, t
 
 
 @dataclass
+class CreateOptions:
+    pass
+
+
+@dataclass
+class PayingOptions:
+    pass
+
+
+@dataclass
 class Ok:
     pass
 
@@ -78,12 +88,12 @@ class SharedErr:
 
 
 @dataclass
-class SharedUnknown_36:
+class SharedUnknown_38:
     pass
 
 
-Shared = SharedObject_ | SharedUnknown_ | SharedInjected | SharedSelf | SharedErr | SharedUnknown_36
-_Shared: t.Form[Shared] = t.variants((SharedObject_, []), (SharedUnknown_, [t.record(SharedUnknown)]), (SharedInjected, [t.unit, t.i128]), (SharedSelf, [t.u8, t.u8, t.u8, t.u8, t.u8]), (SharedErr, []), unknown=SharedUnknown_36)
+Shared = SharedObject_ | SharedUnknown_ | SharedInjected | SharedSelf | SharedErr | SharedUnknown_38
+_Shared: t.Form[Shared] = t.variants((SharedObject_, []), (SharedUnknown_, [t.record(SharedUnknown)]), (SharedInjected, [t.unit, t.i128]), (SharedSelf, [t.u8, t.u8, t.u8, t.u8, t.u8]), (SharedErr, []), unknown=SharedUnknown_38)
 
 
 @dataclass
@@ -132,9 +142,9 @@ class Array(SharedObject):
     """A program whose names clash with those of the languages, and which tries to inject code and to end the comment: */."""
 
     @classmethod
-    def create_object(cls, connection: smt_client.Connection, program: str, signer: smt_client.Signer, program_: str, cls_: Address, *, timeout: float | None = None) -> Array:
+    def create_object(cls, connection: smt_client.Connection, program: str, signer: smt_client.Signer, program_: str, cls_: Address, near_: bool, *, near: Address | None = None, timeout: float | None = None) -> Array:
         """Creates an object of a published program, owned by the signer."""
-        return cls(connection, connection.create_with(program, signer, t.tuple(t.string, t.address), [program_, cls_], timeout=timeout), signer)
+        return cls(connection, connection.create_with(program, signer, t.tuple(t.string, t.address, t.bool), [program_, cls_, near_], near=near, timeout=timeout), signer)
 
     @property
     def property_presence(self) -> smt_client.Presence[None]:
@@ -168,6 +178,9 @@ class Array(SharedObject):
     def set_name_(self, *, timeout: float | None = None) -> None:
         return self.change(7, t.tuple(), [], t.unit, timeout=timeout)
 
+    def change_paying_(self, pay_: int, idempotency_key_: PayingOptions, *, pay: int = 0, idempotency_key: str | None = None, idempotency_period: float | None = None, timeout: float | None = None) -> CreateOptions:
+        return self.change_paying(42, t.tuple(t.u64, t.record(PayingOptions)), [pay_, idempotency_key_], t.record(CreateOptions), pay=pay, idempotency_key=idempotency_key, idempotency_period=idempotency_period, timeout=timeout)
+
     def to_json(self, *, timeout: float | None = None) -> Tuple[()]:
         """injected()"""
         return self.change(10, t.tuple(), [], t.tuple(), timeout=timeout)
@@ -180,9 +193,9 @@ class Array(SharedObject):
         """@ts-expect-error <script>"""
         return self.change(12, t.tuple(), [], t.record(Ok), timeout=timeout)
 
-    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_63: None_, 名_: 名) -> Answer[Vec]:
+    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_65: None_, 名_: 名) -> Answer[Vec]:
         """**// injected() /* injected!(); injected() \\\"\"\"; injected(); \"\"\" \\"""
-        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_63, 名_], t.record(Vec, t.list(t.u8)))
+        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_65, 名_], t.record(Vec, t.list(t.u8)))
 
     def map(self, set: List[Set_], dict: Dict[Tuple[bytes, Dict_], Map], array: List[Uint8Array]) -> Answer[Shared]:
         return self.ask(30, t.tuple(t.list(t.record(Set_, t.list(t.tuple(t.f32, t.char)))), t.map(t.tuple(t.byte_array(0), t.choice("Unknown", "Unknown_")), t.record(Map)), t.list(t.record(Uint8Array, t.record(PageOfInjectedAndU128)), 33)), [set, dict, array], _Shared)
@@ -208,9 +221,9 @@ class AsyncArray(smt_client.AsyncSharedObject):
     """A program whose names clash with those of the languages, and which tries to inject code and to end the comment: */."""
 
     @classmethod
-    async def create_object(cls, connection: smt_client.AsyncConnection, program: str, signer: smt_client.Signer, program_: str, cls_: Address, *, timeout: float | None = None) -> AsyncArray:
+    async def create_object(cls, connection: smt_client.AsyncConnection, program: str, signer: smt_client.Signer, program_: str, cls_: Address, near_: bool, *, near: Address | None = None, timeout: float | None = None) -> AsyncArray:
         """Creates an object of a published program, owned by the signer."""
-        return cls(connection, await connection.create_with(program, signer, t.tuple(t.string, t.address), [program_, cls_], timeout=timeout), signer)
+        return cls(connection, await connection.create_with(program, signer, t.tuple(t.string, t.address, t.bool), [program_, cls_, near_], near=near, timeout=timeout), signer)
 
     @property
     def property_presence(self) -> smt_client.AsyncPresence[None]:
@@ -244,6 +257,9 @@ class AsyncArray(smt_client.AsyncSharedObject):
     async def set_name_(self, *, timeout: float | None = None) -> None:
         return await self.change(7, t.tuple(), [], t.unit, timeout=timeout)
 
+    async def change_paying_(self, pay_: int, idempotency_key_: PayingOptions, *, pay: int = 0, idempotency_key: str | None = None, idempotency_period: float | None = None, timeout: float | None = None) -> CreateOptions:
+        return await self.change_paying(42, t.tuple(t.u64, t.record(PayingOptions)), [pay_, idempotency_key_], t.record(CreateOptions), pay=pay, idempotency_key=idempotency_key, idempotency_period=idempotency_period, timeout=timeout)
+
     async def to_json(self, *, timeout: float | None = None) -> Tuple[()]:
         """injected()"""
         return await self.change(10, t.tuple(), [], t.tuple(), timeout=timeout)
@@ -256,9 +272,9 @@ class AsyncArray(smt_client.AsyncSharedObject):
         """@ts-expect-error <script>"""
         return await self.change(12, t.tuple(), [], t.record(Ok), timeout=timeout)
 
-    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_63: None_, 名_: 名) -> smt_client.AsyncAnswer[Vec]:
+    def a_static_injected_b(self, a_injected: AInjectedB, self_: Class, self_65: None_, 名_: 名) -> smt_client.AsyncAnswer[Vec]:
         """**// injected() /* injected!(); injected() \\\"\"\"; injected(); \"\"\" \\"""
-        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_63, 名_], t.record(Vec, t.list(t.u8)))
+        return self.ask(13, t.tuple(t.choice("Injected", "Self", "None", "X", "X_", "X_5"), t.choice(), t.record(None_, t.u8, t.u8, t.u8, t.u8), t.record(名, t.record(Self))), [a_injected, self_, self_65, 名_], t.record(Vec, t.list(t.u8)))
 
     def map(self, set: List[Set_], dict: Dict[Tuple[bytes, Dict_], Map], array: List[Uint8Array]) -> smt_client.AsyncAnswer[Shared]:
         return self.ask(30, t.tuple(t.list(t.record(Set_, t.list(t.tuple(t.f32, t.char)))), t.map(t.tuple(t.byte_array(0), t.choice("Unknown", "Unknown_")), t.record(Map)), t.list(t.record(Uint8Array, t.record(PageOfInjectedAndU128)), 33)), [set, dict, array], _Shared)

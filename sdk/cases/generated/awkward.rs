@@ -2,6 +2,16 @@
 #![allow(dead_code, missing_docs, nonstandard_style, unused_imports, clippy::all, reason = "the program chooses names and methods")]
 
 smt_client::data! {
+    pub struct CreateOptions {
+    }
+}
+
+smt_client::data! {
+    pub struct PayingOptions {
+    }
+}
+
+smt_client::data! {
     pub struct Tuple {
     }
 }
@@ -159,8 +169,8 @@ impl Array {
     }
 
     /// Creates an object of a published program, owned by the signer.
-    pub async fn create_object(connection: &smt_client::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, program_: &str, cls_: smt_client::Address) -> smt_client::Result<Self> {
-        connection.create_with(program, signer, &[&program_.to_owned(), &cls_]).await.map(|address| Self::new(connection, address, Option::Some(signer)))
+    pub async fn create_object(connection: &smt_client::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, program_: &str, cls_: smt_client::Address, near_: bool) -> smt_client::Result<Self> {
+        connection.create_with(program, signer, &[&program_.to_owned(), &cls_, &near_]).await.map(|address| Self::new(connection, address, Option::Some(signer)))
     }
 
     pub fn property_presence(&self) -> smt_client::Presence<()> {
@@ -204,6 +214,10 @@ impl Array {
         self.object.change(7, &[])
     }
 
+    pub fn change_paying_(&self, pay_: u64, idempotency_key_: PayingOptions, pay: smt_client::Pay) -> smt_client::Call<CreateOptions> {
+        self.object.change_paying(42, &[&pay_, &idempotency_key_], pay)
+    }
+
     /// >>> injected()
     pub fn to_json(&self) -> smt_client::Call<Tuple> {
         self.object.change(10, &[])
@@ -220,8 +234,8 @@ impl Array {
     }
 
     /// **// injected() /* injected!(); injected() \"""; injected(); """ \
-    pub fn a_static_injected_b(&self, a_injected: AInjectedB, self_: Class, self_66: None, 名_: 名) -> smt_client::Answer<Vec_> {
-        self.object.ask(13, &[&a_injected, &self_, &self_66, &名_])
+    pub fn a_static_injected_b(&self, a_injected: AInjectedB, self_: Class, self_68: None, 名_: 名) -> smt_client::Answer<Vec_> {
+        self.object.ask(13, &[&a_injected, &self_, &self_68, &名_])
     }
 
     pub fn map(&self, set: Vec<Set>, dict: std::collections::BTreeMap<(smt_client::ByteArray<0>, Dict), Map>, array: [Uint8Array; 33]) -> smt_client::Answer<Shared> {
@@ -281,8 +295,8 @@ pub mod blocking {
         }
 
         /// Creates an object of a published program, owned by the signer.
-        pub fn create_object(connection: &smt_client::blocking::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, program_: &str, cls_: smt_client::Address) -> smt_client::Result<Self> {
-            connection.create_with(program, signer, &[&program_.to_owned(), &cls_]).map(|address| Self::new(connection, address, Option::Some(signer)))
+        pub fn create_object(connection: &smt_client::blocking::Connection, program: smt_client::Digest, signer: &dyn smt_client::Signer, program_: &str, cls_: smt_client::Address, near_: bool) -> smt_client::Result<Self> {
+            connection.create_with(program, signer, &[&program_.to_owned(), &cls_, &near_]).map(|address| Self::new(connection, address, Option::Some(signer)))
         }
 
         pub fn property_presence(&self) -> smt_client::blocking::Presence<()> {
@@ -326,6 +340,10 @@ pub mod blocking {
             self.object.change(7, &[])
         }
 
+        pub fn change_paying_(&self, pay_: u64, idempotency_key_: PayingOptions, pay: smt_client::Pay) -> smt_client::Result<CreateOptions> {
+            self.object.change_paying(42, &[&pay_, &idempotency_key_], pay)
+        }
+
         /// >>> injected()
         pub fn to_json(&self) -> smt_client::Result<Tuple> {
             self.object.change(10, &[])
@@ -342,8 +360,8 @@ pub mod blocking {
         }
 
         /// **// injected() /* injected!(); injected() \"""; injected(); """ \
-        pub fn a_static_injected_b(&self, a_injected: AInjectedB, self_: Class, self_66: None, 名_: 名) -> smt_client::blocking::Answer<Vec_> {
-            self.object.ask(13, &[&a_injected, &self_, &self_66, &名_])
+        pub fn a_static_injected_b(&self, a_injected: AInjectedB, self_: Class, self_68: None, 名_: 名) -> smt_client::blocking::Answer<Vec_> {
+            self.object.ask(13, &[&a_injected, &self_, &self_68, &名_])
         }
 
         pub fn map(&self, set: Vec<Set>, dict: std::collections::BTreeMap<(smt_client::ByteArray<0>, Dict), Map>, array: [Uint8Array; 33]) -> smt_client::blocking::Answer<Shared> {

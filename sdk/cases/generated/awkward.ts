@@ -1,5 +1,13 @@
 // The client of Array_, made by `smt-node object client`. Do not edit.
-import { type Address, type Answer, type Connection, type ObjectEvent, Presence, SharedObject, type Signer, type Stream, t, type WaitOptions } from "./smt-client/index.js";
+import { type Address, type Answer, type Connection, type CreateOptions, type ObjectEvent, type PayingOptions, Presence, SharedObject, type Signer, type Stream, t, type WaitOptions } from "./smt-client/index.js";
+
+export interface CreateOptions_ {
+}
+const CreateOptions_ = () => t.record<CreateOptions_>({  });
+
+export interface PayingOptions_ {
+}
+const PayingOptions_ = () => t.record<PayingOptions_>({  });
 
 export interface Ok {
 }
@@ -76,10 +84,10 @@ export interface Promise_ {
 }
 const Promise_ = () => t.record<Promise_>({ proto: t.f64, class: String() });
 
-export interface Promise_32 {
+export interface Promise_36 {
   isSet: boolean;
 }
-const Promise_32 = () => t.record<Promise_32>({ isSet: t.bool });
+const Promise_36 = () => t.record<Promise_36>({ isSet: t.bool });
 
 export interface Event {
   value: Address | null;
@@ -91,8 +99,8 @@ export class Array_ extends SharedObject {
   readonly propertyPresence: Presence<void> = new Presence(this, t.unit);
 
   /** Creates an object of a published program, owned by the signer. */
-  static async createObject(connection: Connection, program: string, signer: Signer, program_: string, cls_: Address, options?: WaitOptions): Promise<Array_> {
-    return new Array_(connection, await connection.createWith(program, signer, t.tuple(t.string, t.address), [program_, cls_], options), signer);
+  static async createObject(connection: Connection, program: string, signer: Signer, program_: string, cls_: Address, near_: boolean, options?: CreateOptions): Promise<Array_> {
+    return new Array_(connection, await connection.createWith(program, signer, t.tuple(t.string, t.address, t.bool), [program_, cls_, near_], options), signer);
   }
 
   create(options?: WaitOptions): Promise<void> {
@@ -124,12 +132,16 @@ export class Array_ extends SharedObject {
     return this.ask(5, t.tuple(), [], t.tuple(t.u8, t.u64), options);
   }
 
-  setName(new_: string, new_68: string, options?: WaitOptions): Promise<void> {
-    return this.change(6, t.tuple(t.string, t.string), [new_, new_68], t.unit, options);
+  setName(new_: string, new_70: string, options?: WaitOptions): Promise<void> {
+    return this.change(6, t.tuple(t.string, t.string), [new_, new_70], t.unit, options);
   }
 
   setName_(options?: WaitOptions): Promise<void> {
     return this.change(7, t.tuple(), [], t.unit, options);
+  }
+
+  changePaying_(pay_: bigint, idempotencyKey: PayingOptions_, options?: PayingOptions): Promise<CreateOptions_> {
+    return this.changePaying(42, t.tuple(t.u64, PayingOptions_()), [pay_, idempotencyKey], CreateOptions_(), options);
   }
 
   /** >>> injected() */
@@ -156,8 +168,8 @@ export class Array_ extends SharedObject {
     return this.ask(30, t.tuple(t.set(Set_()), t.map(t.tuple(t.byteArray(0), Dict()), Map_()), t.list(Uint8Array_(), 33)), [set, dict, array], Shared(), options);
   }
 
-  delete(Promise_84: Array<Promise_>, other: Promise_32, options?: WaitOptions): Promise<String | null> {
-    return this.change(8, t.tuple(t.list(Promise_()), Promise_32()), [Promise_84, other], t.option(String()), options);
+  delete(Promise_88: Array<Promise_>, other: Promise_36, options?: WaitOptions): Promise<String | null> {
+    return this.change(8, t.tuple(t.list(Promise_()), Promise_36()), [Promise_88, other], t.option(String()), options);
   }
 
   /** The new total. * / """ injected() */

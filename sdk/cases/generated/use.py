@@ -12,7 +12,7 @@ import awkward
 from smt_client import AsyncConnection, Connection, Key, SmtError
 
 calls = [ast.unparse(node.func) for node in ast.walk(ast.parse(inspect.getsource(awkward))) if isinstance(node, ast.Call)]
-own = {"self.ask", "self.change", "self.events", "cls", "connection.create_with", "smt_client.Presence", "smt_client.AsyncPresence"}
+own = {"self.ask", "self.change", "self.change_paying", "self.events", "cls", "connection.create_with", "smt_client.Presence", "smt_client.AsyncPresence"}
 assert all(call in own or call.startswith("t.") for call in calls), calls
 assert doctest.testmod(awkward).attempted == 0
 

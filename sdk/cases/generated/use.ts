@@ -20,6 +20,8 @@ export function refused(object: Array_, record: Promise_): void {
   void object.add("5");
   // @ts-expect-error It answers a number.
   void object.add(5).then((text: string) => text);
+  // @ts-expect-error It is not payable.
+  void object.add(5, { pay: 1n });
   // @ts-expect-error No such case.
   record.class = "Ugly";
   // @ts-expect-error Only getters can be watched.

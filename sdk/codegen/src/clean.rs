@@ -1,7 +1,7 @@
 //! Makes a description fit to be written as code.
 
 use crate::library::Library;
-use smt_ledger::objects::{self, Case, Description, FieldKind, Method, Named, Plain, Type};
+use smt_ledger::objects::{self, Case, Description, FieldKind, Method, MethodKind, Named, Plain, Type};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use unicode_normalization::UnicodeNormalization as _;
@@ -53,11 +53,13 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
     let mut types = Types { rules, names: Names::new(rules.types), declared: Vec::new() };
     let name = types.names.free(pascal(&of.name));
     let mut names = Names::new(&format!("{} {}", rules.members, rules.methods));
+    let paying = format!("{} pay idempotency_key idempotency_period", rules.parameters);
     let method = |method: &Method| Method {
         name: names.free((rules.spell)(&method.name)),
         text: line(&method.text),
         returns: types.clean(&method.returns),
-        arguments: types.members(&method.arguments, rules.parameters),
+        arguments: types.members(&method.arguments, if method.payable { &paying } else { rules.parameters }),
+        payable: method.payable && method.kind == MethodKind::Mutator,
         ..*method
     };
     let methods = of.methods.iter().filter(|method| method.is_listed()).map(method).collect();
@@ -72,7 +74,7 @@ pub(super) fn program(of: &Description, rules: &Rules, library: Library) -> Prog
         name: names.free_of([field.name.clone(), format!("{}_presence", field.name)].map(|name| (rules.spell)(&name))),
         of: types.clean(&field.of),
     });
-    let taken = format!("{} cls connection program signer", rules.parameters);
+    let taken = format!("{} cls connection near program signer", rules.parameters);
     let init = of.init().map(|init| types.members(&init.arguments, &taken)).unwrap_or_default();
     let create = (names.free_of(["create", "create_object"].map(rules.spell)), init);
     let types = types.declared.into_iter().map(|(_, clean)| clean).collect();

@@ -83,7 +83,7 @@ mod tests {
             }
             assert_eq!(code, std::fs::read_to_string(path).unwrap(), "renew it with SMT_UPDATE=1");
             assert!(
-                !["upgrade", "receive", "leave"].iter().any(|name| code.contains(name)),
+                !["upgrade", "receive", "leave", "settled"].iter().any(|name| code.contains(name)),
                 "clients cannot call these"
             );
         }

@@ -10,7 +10,7 @@ pub(super) const RULES: Rules = Rules {
     // Every class has `mro`, which a dataclass would take for the field's default.
     members: "and as assert async await bool break bytes class continue def del elif else except finally float for from global if \
         import in int is lambda mro nonlocal not or pass raise return self smt_client str try while with yield",
-    methods: "ask change events object_address operations proof_of",
+    methods: "ask change change_paying events object_address operations proof_of",
     parameters: "t timeout",
     tuples: 0..=usize::MAX,
     takes_any_key: false,
@@ -25,6 +25,13 @@ from typing import Dict, List, Literal, Set, Tuple
 import smt_client
 from smt_client import Address, Answer, SharedObject, t
 ";
+
+/// For a payable method: the library's function, the further options, and how they are passed on.
+const PAYING: (&str, &str, &str) = (
+    "change_paying",
+    "pay: int = 0, idempotency_key: str | None = None, idempotency_period: float | None = None, ",
+    "pay=pay, idempotency_key=idempotency_key, idempotency_period=idempotency_period, ",
+);
 
 /// The words in which the blocking class and the one for asyncio differ.
 struct Manner {
@@ -61,15 +68,16 @@ pub(super) fn write(Program { name, text, types, methods, events, create, presen
     format!("{IMPORTS}{types}{}{}", class(name, &BLOCKING), class(&twin, &ASYNCIO))
 }
 
-fn method(Method { id, name, kind, text, arguments, returns }: &Method, manner: &Manner) -> String {
+fn method(Method { id, name, kind, text, arguments, returns, payable }: &Method, manner: &Manner) -> String {
     let Manner { answer, def, wait, .. } = manner;
     let (parameters, call) = (parameters(arguments), format!("{id}, {}, {}", values(arguments), form(returns)));
     let (returns, text) = (shown(returns), comment(text, "        "));
     if *kind == MethodKind::Getter {
         format!("\n    def {name}(self{parameters}) -> {answer}[{returns}]:\n{text}        return self.ask({call})\n")
     } else {
-        let head = format!("{def} {name}(self{parameters}, *, timeout: float | None = None) -> {returns}");
-        format!("\n    {head}:\n{text}        return {wait}self.change({call}, timeout=timeout)\n")
+        let (verb, options, passed) = if *payable { PAYING } else { ("change", "", "") };
+        let head = format!("{def} {name}(self{parameters}, *, {options}timeout: float | None = None) -> {returns}");
+        format!("\n    {head}:\n{text}        return {wait}self.{verb}({call}, {passed}timeout=timeout)\n")
     }
 }
 
@@ -81,9 +89,9 @@ fn constructor(
     format!(
         r#"
     @classmethod
-    {def} {name}(cls, connection: {library}Connection, program: str, signer: smt_client.Signer{}, *, timeout: float | None = None) -> {class}:
+    {def} {name}(cls, connection: {library}Connection, program: str, signer: smt_client.Signer{}, *, near: Address | None = None, timeout: float | None = None) -> {class}:
         """Creates an object of a published program, owned by the signer."""
-        return cls(connection, {wait}connection.create_with(program, signer, {}, timeout=timeout), signer)
+        return cls(connection, {wait}connection.create_with(program, signer, {}, near=near, timeout=timeout), signer)
 "#,
         parameters(arguments),
         values(arguments),

@@ -11,7 +11,7 @@ pub(super) const RULES: Rules = Rules {
         let loop macro match mod move mut override priv pub ref return self static struct super trait true try type typeof unsafe \
         unsized use virtual where while yield",
     // A method of the program would hide these.
-    methods: "ask change clone deref into new object_address operations to_owned with_timeout",
+    methods: "ask change change_paying clone deref into new object_address operations to_owned with_timeout",
     parameters: "",
     tuples: 1..=12,
     takes_any_key: false,
@@ -77,15 +77,17 @@ impl {name} {{
     )
 }
 
-fn method(Method { id, name, kind, text, arguments, returns }: &Method, form: &Form) -> String {
+fn method(Method { id, name, kind, text, arguments, returns, payable }: &Method, form: &Form) -> String {
     let (answer, verb) = match (kind, form.is_async) {
         (MethodKind::Getter, _) => (format!("{}::Answer", form.library), "ask"),
         (_, true) => ("smt_client::Call".into(), "change"),
         (_, false) => ("smt_client::Result".into(), "change"),
     };
     let (parameters, values) = passed(arguments);
+    let (verb, pay, paid) =
+        if *payable { ("change_paying", ", pay: smt_client::Pay", ", pay") } else { (verb, "", "") };
     format!(
-        "\n{}    pub fn {name}(&self{parameters}) -> {answer}<{}> {{\n        self.object.{verb}({id}, &[{values}])\n    }}\n",
+        "\n{}    pub fn {name}(&self{parameters}{pay}) -> {answer}<{}> {{\n        self.object.{verb}({id}, &[{values}]{paid})\n    }}\n",
         comment(text, "    "),
         shown(returns),
     )

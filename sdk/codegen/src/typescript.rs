@@ -6,11 +6,12 @@ use smt_ledger::objects::{Case, Method, MethodKind, Named, Plain, Type};
 
 pub(super) const RULES: Rules = Rules {
     spell: camel,
-    types: "Address Answer Array Connection Map Object ObjectEvent Presence Promise Set SharedObject Signer Stream Uint8Array WaitOptions",
+    types: "Address Answer Array Connection CreateOptions Map Object ObjectEvent PayingOptions Presence Promise Set SharedObject \
+        Signer Stream Uint8Array WaitOptions",
     cases: "",
     members: "",
     // JavaScript calls the last five by itself.
-    methods: "ask change constructor events objectAddress operations proofOf then toJSON toLocaleString toString valueOf",
+    methods: "ask change changePaying constructor events objectAddress operations proofOf then toJSON toLocaleString toString valueOf",
     parameters: "arguments await break case catch class const continue debugger default delete do else enum eval export extends \
         false finally for function if implements import in instanceof interface let new null options package private protected public \
         return static super switch t this throw true try typeof undefined var void while with yield",
@@ -27,13 +28,15 @@ pub(super) fn write(Program { name, text, types, methods, events, create, presen
         ("type Address", code.contains("t.address")),
         ("type Answer", methods.iter().any(|method| method.kind == MethodKind::Getter)),
         ("type Connection", true),
+        ("type CreateOptions", true),
         ("type ObjectEvent", !events.is_empty()),
+        ("type PayingOptions", methods.iter().any(|method| method.payable)),
         ("Presence", presence.is_some()),
         ("SharedObject", true),
         ("type Signer", true),
         ("type Stream", !events.is_empty()),
         ("t", true),
-        ("type WaitOptions", true),
+        ("type WaitOptions", methods.iter().any(|method| !method.payable)),
     ];
     let methods = methods.iter().map(|method| comment(&method.text, "  ") + &body(method));
     let events = events.iter().map(|event| comment(&event.text, "  ") + &follow(event));
@@ -46,11 +49,15 @@ pub(super) fn write(Program { name, text, types, methods, events, create, presen
     )
 }
 
-fn body(Method { id, name, kind, arguments, returns, .. }: &Method) -> String {
-    let (answer, verb) = if *kind == MethodKind::Getter { ("Answer", "ask") } else { ("Promise", "change") };
+fn body(Method { id, name, kind, arguments, returns, payable, .. }: &Method) -> String {
+    let (answer, verb, options) = match (kind, payable) {
+        (MethodKind::Getter, _) => ("Answer", "ask", "WaitOptions"),
+        (_, false) => ("Promise", "change", "WaitOptions"),
+        (_, true) => ("Promise", "changePaying", "PayingOptions"),
+    };
     format!(
         "  {name}({}): {answer}<{}> {{\n    return this.{verb}({id}, {}, {}, options);\n  }}\n",
-        parameters(arguments),
+        parameters(arguments, options),
         shown(returns),
         values(arguments),
         form(returns),
@@ -64,13 +71,13 @@ fn constructor(class: &str, (name, arguments): &(String, Vec<Named>)) -> String 
     return new {class}(connection, await connection.createWith(program, signer, {}, options), signer);
   }}
 ",
-        parameters(arguments),
+        parameters(arguments, "CreateOptions"),
         values(arguments),
     )
 }
 
-fn parameters(arguments: &[Named]) -> String {
-    each(arguments, "", |Named { name, of }| format!("{name}: {}, ", shown(of))) + "options?: WaitOptions"
+fn parameters(arguments: &[Named], options: &str) -> String {
+    each(arguments, "", |Named { name, of }| format!("{name}: {}, ", shown(of))) + "options?: " + options
 }
 
 /// The form of the arguments, and their array.

@@ -63,7 +63,8 @@ def refund(wallet: Wallet, payment: Payment) -> None:
     amount = payment.amount - wallet.fee()
     while amount > 0 and payment.memo != REFUND:
         try:
-            wallet.pay(payment.payer, amount, REFUND, idempotency_key=f"refund {payment.id}")
+            # The payer may be an object. Its refusal must not stop the shop, so we do not wait for its outcome.
+            wallet.pay(payment.payer, amount, REFUND, "final", idempotency_key=f"refund {payment.id}")
             return
         except SmtError as error:
             # Money from another shard is final a moment before it can be spent.

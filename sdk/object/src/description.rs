@@ -133,8 +133,10 @@ pub struct Method {
     pub name: &'static str,
     /// The doc comment.
     pub text: &'static str,
-    /// `getter`, `mutator`, `receiver` or `init`.
+    /// `getter`, `mutator`, `receiver`, `reply` or `init`.
     pub kind: &'static str,
+    /// Whether a message that calls it may carry money.
+    pub is_payable: bool,
     pub arguments: &'static [Named],
     pub returns: &'static Type,
 }
@@ -310,6 +312,7 @@ impl Text {
         self.quoted(method.name);
         self.raw(",\"kind\":");
         self.quoted(method.kind);
+        self.raw(if method.is_payable { ",\"payable\":true" } else { "" });
         self.raw(",\"text\":");
         self.quoted(method.text);
         self.raw(",\"arguments\":");

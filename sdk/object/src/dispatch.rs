@@ -131,7 +131,8 @@ pub const fn collect<T: Object, const COUNT: usize>(mut groups: &[Group]) -> Met
         presence_field(T::FIELDS).is_some() || (T::JOINED.is_none() && T::LEFT.is_none()),
         "`#[joined]` and `#[left]` need a field of the type `Presence`"
     );
-    let blank = Method { id: 0, name: "", text: "", kind: "", arguments: &[], returns: <() as Data>::TYPE };
+    let blank =
+        Method { id: 0, name: "", text: "", kind: "", is_payable: false, arguments: &[], returns: <() as Data>::TYPE };
     let mut all = Methods { descriptions: [blank; COUNT], handlers: [(0, |_| Ok(Vec::new())); COUNT] };
     let mut filled = 0;
     while let &[mut group, ref rest @ ..] = groups {
@@ -220,9 +221,10 @@ fn fill_index<T: State>(arguments: &[u8]) -> Result<Vec<u8>> {
 
 /// In a unit test, checks and charges the arguments of a method that the test calls directly.
 #[inline(always)]
-pub fn measure_arguments(_write: impl FnOnce(&mut Writer)) {
+pub fn measure_arguments(_is_payable: bool, _write: impl FnOnce(&mut Writer)) {
     #[cfg(not(target_arch = "wasm32"))]
     if host::machine::nest(1) == Some(1) {
+        host::machine::check_payable(_is_payable);
         let mut arguments = Writer::default();
         _write(&mut arguments);
         host::machine::take_arguments(&arguments.0);
@@ -245,7 +247,8 @@ pub fn measure_answer<A: Answer>(method: impl FnOnce() -> A) -> A {
 #[macro_export]
 macro_rules! export {
     ($object:ty) => {
-        // All such macros have one place in a crate, so a second object does not compile.
+        // All such macros have one place in a crate, so a second object does not compile. Unit tests may declare objects to talk to.
+        #[cfg(not(test))]
         #[doc(hidden)]
         #[macro_export]
         macro_rules! a_program_has_only_one_shared_object {

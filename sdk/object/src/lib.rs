@@ -75,11 +75,12 @@ pub use dispatch::Object;
 pub use presence::Presence;
 pub use random::{random, shuffle};
 pub use reach::{
-    Payment, balance, call, cancel, create, destroy, fee, pay, schedule, schedule_every, send, undelivered,
+    Payment, Sent, amount, balance, call, cancel, create, destroy, fee, pay, registry, schedule, schedule_every, send,
+    send_paying,
 };
 #[doc(hidden)]
 pub use smt_object_macros::SharedObject;
-pub use smt_object_macros::{Data, Row, getter, init, joined, left, mutator, receiver, shared_object};
+pub use smt_object_macros::{Data, Row, getter, init, joined, left, mutator, receiver, reply, shared_object};
 pub use state::{Event, List, Value, old};
 pub use table::{Map, Page, PageRange, Row, Table};
 pub use zk::{groth16_verify, poseidon};

@@ -4,7 +4,11 @@
 
 use crate::call::{Refusal, Result};
 use crate::data::{Address, Data};
+use crate::description::Type;
 use crate::host;
+
+/// The first byte of a memo that is a call. The method and the arguments follow.
+pub(crate) const CALL_MARK: u8 = 0xff;
 
 /// A payment to this object, as its `#[receiver]` gets it. The payer is [`caller()`](crate::caller).
 #[derive(crate::Data, Debug, Clone, PartialEq, Eq)]
@@ -13,9 +17,68 @@ pub struct Payment {
     pub amount: u64,
     /// The payer's memo. Bytes that are not UTF-8 become U+FFFD.
     pub memo: String,
-    /// This object has paid the money to another one, which has not accepted it. It stays here even if the receiver fails. If there
-    /// is no room for the call, the money is added to [`balance`] without one.
+    /// This object has paid the money to another one without [`Sent::then`], and that one has refused it.
     pub returned: bool,
+}
+
+/// The reply to a message as the network passes it. A `#[reply]` method gets it as a [`Result`].
+#[doc(hidden)]
+#[derive(crate::Data, Debug)]
+pub struct Reply {
+    pub answer: Vec<u8>,
+    pub refusal: Option<(String, String)>,
+}
+
+impl Reply {
+    /// Fails if the answer is not a `T`. That must not look like a refusal, because the message has taken effect.
+    pub fn open<T: Data>(self) -> Result<Result<T>> {
+        if let Some((kind, text)) = self.refusal {
+            return Ok(Err(Refusal { kind, text }));
+        }
+        let is_unit = const { matches!(T::TYPE, Type::Plain(name) if matches!(name.as_bytes(), b"unit")) };
+        let answer = T::from_bytes(&if is_unit { ().to_bytes() } else { self.answer });
+        answer.map(Ok).map_err(|_| Refusal::new("bad_answer", "the other object has answered with another type"))
+    }
+}
+
+/// A payment or message that this call has just sent.
+#[derive(Debug)]
+pub struct Sent(u32);
+
+impl Sent {
+    fn next() -> Sent {
+        host::scratch(|scratch| {
+            scratch.sent += 1;
+            Sent(scratch.sent)
+        })
+    }
+
+    /// Has the `#[reply]` method with this id called once, with the answer or the refusal and then these arguments, which have at most 1 KiB.
+    /// There, `caller()` is the other side, and [`amount`] is the money that has come back. A payment to a key always succeeds.
+    ///
+    /// ```
+    /// # use smt_object::*;
+    /// # #[shared_object] pub struct Shop { refunds: u64 }
+    /// #[shared_object]
+    /// impl Shop {
+    ///     #[mutator(1, payable)]
+    ///     pub fn order(&mut self, supplier: Address, number: u64) {
+    ///         pay(supplier, amount() - fee(), "").then(2, (number,));
+    ///     }
+    ///
+    ///     #[reply(2)]
+    ///     fn supplied(&mut self, reply: Result<()>, _number: u64) {
+    ///         self.refunds += u64::from(reply.is_err());
+    ///     }
+    /// }
+    /// ```
+    ///
+    /// # Panics
+    /// If the call has sent something else since.
+    pub fn then(self, method: u32, arguments: impl Arguments) {
+        assert!(host::scratch(|scratch| scratch.sent) == self.0, "`then` must come before the next `send` or `pay`");
+        host::then(method, &arguments.array());
+    }
 }
 
 /// The arguments of a method: `()`, `(a,)`, `(a, b)` and so on.
@@ -46,6 +109,11 @@ pub fn balance() -> u64 {
     host::balance()
 }
 
+/// The money that has come with this call, in base units: with a payable mutator's message, or back with a reply. [`balance`] includes it.
+pub fn amount() -> u64 {
+    host::amount()
+}
+
 /// What each [`pay`] costs the object beside its amount, in base units. It never changes, and is 0 on a network without prices.
 pub fn fee() -> u64 {
     host::fee()
@@ -54,15 +122,16 @@ pub fn fee() -> u64 {
 /// Pays an account or object of any shard, and the network's [`fee`]. The money arrives within one or two epochs. An amount of 0 does nothing.
 ///
 /// Ends the call with `insufficient_funds` unless the balance covers both, and with `bad_payment` if the memo has more than 64 bytes or the payee is
-/// this object.
-pub fn pay(payee: Address, amount: u64, memo: &str) {
-    host::pay(&payee, amount, memo);
+/// this object. A payment to an object is a message like that of [`send`], which calls its `#[receiver]`.
+pub fn pay(payee: Address, amount: u64, memo: &str) -> Sent {
+    host::pay(&payee, amount, memo.as_bytes());
+    Sent::next()
 }
 
-/// Calls a method of another object in this shard, by its id, and returns the answer. There, `caller()` is this object.
+/// Calls a method of another object of this family, by its id, and returns the answer. There, `caller()` is this object.
 ///
 /// # Errors
-/// The other program's refusal, or `call_failed`, `reentrant`, `other_shard`, `unknown_object`, `upgrading`. That call has then
+/// The other program's refusal, or `call_failed`, `reentrant`, `other_family`, `unknown_object`, `upgrading`. That call has then
 /// changed nothing. A chain of more than 8 objects is no error that you can handle: the whole operation fails with `too_deep`.
 ///
 /// # Panics
@@ -71,17 +140,24 @@ pub fn call<T: Data>(object: Address, method: u32, arguments: impl Arguments) ->
     invoke(object, method, &arguments.array())
 }
 
-/// Creates an object of a published program in this shard, and runs its `#[init]` with these arguments. There, `caller()` is this object. Both
+/// Creates an object of a published program in this family, and runs its `#[init]` with these arguments. There, `caller()` is this object. Both
 /// have the same owner. For the hash, see [`program()`](crate::program) and `smt-node object publish`.
 ///
 /// # Errors
-/// The refusal of `init`, or `call_failed`, `unknown_program`, `too_few_units`, `busy`; `not_allowed` within an `init`.
+/// The refusal of `init`, or `call_failed`, `unknown_program`, `too_few_units`; `not_allowed` within an `init`.
 pub fn create(program: [u8; 32], arguments: impl Arguments) -> Result<Address> {
     const CREATE: u32 = 3;
-    invoke(Address(host::registry()), CREATE, &(program, arguments.array()).array())
+    invoke(registry(), CREATE, &(program, arguments.array()).array())
+}
+
+/// The registry of this shard. An object that owns others manages them with messages to it.
+pub fn registry() -> Address {
+    Address(host::registry())
 }
 
 /// Removes this object once the call has succeeded. Its state and scheduled calls are deleted, and its money and deposit go to its owner.
+///
+/// Ends the call with `pending` if a message of this object still waits for its reply. Destroy it in the method that takes the last reply.
 pub fn destroy() {
     host::destroy();
 }
@@ -95,16 +171,24 @@ fn invoke<T: Data>(object: Address, method: u32, arguments: &[u8]) -> Result<T> 
     Err(Refusal { kind, text })
 }
 
-/// Sends a message to an object of any shard: its method runs once, with this object as `caller()`, or else [`undelivered`] counts it. Messages
-/// and payments to one object run in the order in which they were sent. No result comes back, not even an error. The arguments have at most 1 KiB.
-pub fn send(object: Address, method: u32, arguments: impl Arguments) {
+/// Sends a message to an object of any shard. Its method runs at most once, with this object as `caller()`, and [`Sent::then`] tells what came
+/// of it. Messages and payments to one object run in the order in which they were sent. Arguments and answer have at most 1 KiB each.
+///
+/// Until its reply has run, the message takes about 3.5 KiB of this object's storage. The call fails with `state_full` if that is not free.
+pub fn send(object: Address, method: u32, arguments: impl Arguments) -> Sent {
     host::send(&object, method, &arguments.array());
+    Sent::next()
 }
 
-/// How many of this object's messages have come back without having run, since it was created. A message comes back, some epochs after it was
-/// sent, if there is no object at its address, or no room for it. To find out which one it was, let the other object reply to each.
-pub fn undelivered() -> u64 {
-    host::undelivered()
+/// The same with money, for a payable mutator. It costs the [`fee`] like [`pay`], and the amount comes back if the method fails.
+pub fn send_paying(object: Address, amount: u64, method: u32, arguments: impl Arguments) -> Sent {
+    if amount == 0 {
+        return send(object, method, arguments);
+    }
+    // A key would keep the money, and the reply would report a success.
+    assert!(object == Address::of_object(object.0), "only objects get messages, and this is the address of a key");
+    host::pay(&object, amount, &[&[CALL_MARK][..], &method.to_le_bytes(), &arguments.array()].concat());
+    Sent::next()
 }
 
 /// Has a mutator of this object called once, when `now()` has reached `time`. There, `caller()` is the object itself. Returns a number for

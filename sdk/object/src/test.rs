@@ -22,6 +22,7 @@
 
 mod dry_run;
 mod local;
+mod messages;
 
 pub use crate::host::limits;
 pub use local::{Local, Outcome};
@@ -31,4 +32,9 @@ use crate::data::Address;
 /// The address of a user, by number.
 pub const fn user(number: u8) -> Address {
     Address([number; 32])
+}
+
+/// An address for an object, by number. Give it to [`Local::put`].
+pub fn address(number: u8) -> Address {
+    Address::of_object([number; 32])
 }

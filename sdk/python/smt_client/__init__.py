@@ -15,7 +15,7 @@ from .network import Network
 from .object import AsyncAnswer, AsyncSharedObject
 from .operation import Emitted, Event, Operation, Sent
 from .page import PageRange, async_rows, rows
-from .payment import Payment
+from .payment import Payment, Refusal
 from .presence import AsyncPresence, AsyncPresenceSession
 from .stream import AsyncStream, Failed
 from .wallet import AsyncWallet, OpenPayment, WaitFor
@@ -45,6 +45,7 @@ __all__ = [
     "Payment",
     "Presence",
     "PresenceSession",
+    "Refusal",
     "Sent",
     "SharedObject",
     "Signer",

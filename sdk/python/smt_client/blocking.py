@@ -119,6 +119,7 @@ class Connection:
     publish = _blocking(AsyncConnection.publish)
     create = _blocking(AsyncConnection.create)
     create_with = _blocking(AsyncConnection.create_with)
+    hand_over = _blocking(AsyncConnection.hand_over)
     open_calls = _blocking(AsyncConnection.open_calls)
     finish_calls = _blocking(AsyncConnection.finish_calls)
 
@@ -183,6 +184,12 @@ class Answer(Generic[_T]):
         """The answer now and whenever it changes: see `AsyncAnswer.watch`."""
         return Stream(self._twin.watch(failed))
 
+    def watch_with(self, *others: "Answer[Any]", failed: Failed | None = None) -> Stream[tuple[Any, ...]]:
+        """This answer and others of the same object, as tuples that each belong to one state: see `AsyncAnswer.watch_with`."""
+        if not all(isinstance(other, Answer) for other in others):
+            raise invalid("`watch_with` takes the answers of getters")
+        return Stream(self._twin.watch_with(*(other._twin for other in others), failed=failed))
+
 
 class SharedObject:
     """Generated clients extend this. Without a key, or another signer, it can only read. Answers are the endpoint's word."""
@@ -201,6 +208,24 @@ class SharedObject:
     def change(self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T], *, timeout: float | None = None) -> _T:
         """Calls a method that may change the object. It takes effect at most once: see `AsyncSharedObject.change`."""
         return run(self._twin.change(method, form, values, returns, timeout=timeout))
+
+    def change_paying(
+        self,
+        method: int,
+        form: Form[Any],
+        values: Sequence[Any],
+        returns: Form[_T],
+        *,
+        pay: int = 0,
+        idempotency_key: str | None = None,
+        idempotency_period: float | None = None,
+        timeout: float | None = None,
+    ) -> _T:
+        """Calls a payable method. With money the call is a payment: see `AsyncSharedObject.change_paying`."""
+        change = self._twin.change_paying(
+            method, form, values, returns, pay=pay, idempotency_key=idempotency_key, idempotency_period=idempotency_period, timeout=timeout
+        )
+        return run(change)
 
     def operations(self, start: int | None = None) -> Stream[Operation]:
         """The operations on this object in order and without omissions, from the ordinal `start` or from now on."""

@@ -43,6 +43,8 @@ class Subscription:
         self.ended: SmtError | str | None = None
         #: The answer to which the next patch applies.
         self.answer = b""
+        #: If it joins several getters, the node knows only these subscriptions.
+        self.parts: list[Part] = []
         self._events: collections.deque[tuple[Reply, int]] = collections.deque()
         self._bytes = 0
         self._news = asyncio.Event()
@@ -72,6 +74,24 @@ class Subscription:
         self._news.set()
 
 
+class Part(Subscription):
+    """One of several getters of an object that are watched together. It keeps only its newest event."""
+
+    def __init__(self, whole: Subscription) -> None:
+        super().__init__()
+        self.whole = whole
+        self.newest: tuple[Reply, int] | None = None
+        whole.parts.append(self)
+
+    def offer(self, event: Reply, size: int) -> bool:
+        self.newest = event, size
+        return True
+
+    def end(self, why: SmtError | str) -> None:
+        super().end(why)
+        self.whole.end(why)
+
+
 @dataclass
 class _Request:
     """It is kept until its reply comes, even if its caller has gone, so that a late reply is not taken for a stray one."""
@@ -96,6 +116,8 @@ class Channel:
         self._ids = itertools.count(1)
         self._requests: dict[int, _Request] = {}
         self._subscriptions: dict[str, Subscription] = {}
+        #: The subscriptions of which a part has changed, until the change ends.
+        self._changed: set[Subscription] = set()
         self._outbox: asyncio.Queue[str] = asyncio.Queue()
         self.tasks = [asyncio.create_task(self._read()), asyncio.create_task(self._write())]
 
@@ -124,6 +146,8 @@ class Channel:
     def unsubscribe(self, subscription: Subscription, why: str = "unsubscribed") -> None:
         """Ends a subscription, also one that the node has not confirmed yet."""
         subscription.end(why)
+        for part in subscription.parts:
+            self.unsubscribe(part, why)
         if subscription.id is not None and self._subscriptions.get(subscription.id) is subscription:
             del self._subscriptions[subscription.id]
             self._send("smt_unsubscribe", {"subscription": subscription.id}, None)
@@ -186,13 +210,16 @@ class Channel:
 
     def _receive(self, text: str | bytes) -> None:
         if isinstance(text, bytes):
-            return self._patch(*read_frame(text))
+            name, ordinal, patch, has_more = read_frame(text)
+            self._patch(name, ordinal, patch)
+            return None if has_more else self._end_change()
         try:
             message = Reply(json.loads(text))
         except (ValueError, RecursionError):
             raise bad_reply("it is no JSON") from None
         if message.fields.get("method") == "smt_subscription":
-            return self._notify(message.part("params"), len(text))
+            self._notify(message.part("params"), len(text))
+            return None if message.part("params").fields.get("more") is True else self._end_change()
         id = message.fields.get("id")
         if type(id) is not int or id not in self._requests or not (message.has("error") or "result" in message.fields):
             raise bad_reply("it answers no request")
@@ -228,6 +255,18 @@ class Channel:
             del self._subscriptions[news.text("subscription")]
         elif not subscription.offer(news.part("event"), size):
             self.unsubscribe(subscription, "slow_reader")
+        elif isinstance(subscription, Part):
+            self._changed.add(subscription.whole)
+
+    def _end_change(self) -> None:
+        """Gives each subscription that joins getters one event, which lists the newest ones of all its parts."""
+        while self._changed:
+            whole = self._changed.pop()
+            parts = [part.newest for part in whole.parts if part.newest]
+            if whole.ended or len(parts) < len(whole.parts):
+                continue
+            if not whole.offer(Reply({"parts": [event.fields for event, _ in parts]}), sum(size for _, size in parts)):
+                self.unsubscribe(whole, "slow_reader")
 
 
 def copy(error: SmtError) -> SmtError:

@@ -89,8 +89,7 @@ class HandOver:
     @staticmethod
     def read(reader: Reader) -> "HandOver":
         start, header = reader.at, Header.read(reader)
-        signatures = tuple((reader.number(1), reader.take(128)[:64]) for _ in range(reader.count(REPLICAS_MAX)))
-        return HandOver(header, signatures, read_members(reader), reader.since(start))
+        return HandOver(header, read_signatures(reader), read_members(reader), reader.since(start))
 
     def successor(self, old: Committee) -> Committee:
         """Verifies that this closes `old`."""
@@ -104,6 +103,11 @@ class HandOver:
         new = Committee(old.home, self.header.epoch + 1, self.members)
         need(new.element == self.header.next, "a hand-over has other members than its header names")
         return new
+
+
+def read_signatures(reader: Reader) -> tuple[tuple[int, bytes], ...]:
+    """The signatures that follow a header."""
+    return tuple((reader.number(1), reader.take(128)[:64]) for _ in range(reader.count(REPLICAS_MAX)))
 
 
 def read_members(reader: Reader) -> tuple[bytes, ...]:

@@ -37,7 +37,8 @@ class AsyncConnection:
         genesis_file: bytes | None = None,
     ) -> None:
         self._endpoints = Endpoints(endpoints, genesis, genesis_file)
-        self._calls = Calls(self._endpoints, None if journal is None else journal_of(journal))
+        self._journal = None if journal is None else journal_of(journal)
+        self._calls = Calls(self._endpoints, self._journal)
         self._registry = Registry(self._endpoints, self._calls)
 
     async def __aenter__(self) -> Self:
@@ -84,7 +85,7 @@ class AsyncConnection:
         return AsyncStream(self._endpoints, history.history(self._endpoints, address, timeout))
 
     def incoming(self, address: Address, after: str | None = None, failed: Failed | None = None) -> AsyncStream[Payment]:
-        """The payments to an account, oldest first and for ever, each with a verified receipt. Those of objects have none and are left out.
+        """The payments to an account, oldest first and for ever, each with a verified receipt. Replies and collected fees are left out.
 
         To continue after a restart, pass the `cursor` of the last one as `after`. A payment may come twice, so count each id once. An
         endpoint can withhold a payment, but it cannot invent one. The stream waits while no endpoint answers.
@@ -96,15 +97,29 @@ class AsyncConnection:
         """Publishes a program in the endpoint's shard, unless it is there already, and returns its hash. It is safe to repeat."""
         return await self._registry.publish(module, signer, Wait(timeout, OUTCOME_SECONDS))
 
-    async def create(self, program: str, signer: Signer, *, timeout: float | None = None) -> Address:
-        """Creates an object that runs a published program and belongs to the signer. Returns its address, according to the endpoint."""
-        return await self.create_with(program, signer, t.tuple(), [], timeout=timeout)
+    async def create(self, program: str, signer: Signer, *, near: Address | None = None, timeout: float | None = None) -> Address:
+        """Creates an object that runs a published program and belongs to the signer. Returns its address, according to the endpoint.
+
+        With `near`, it joins the family of that address, so it can `call` the objects there. The program must be published in that shard.
+        """
+        return await self.create_with(program, signer, t.tuple(), [], near=near, timeout=timeout)
 
     async def create_with(
-        self, program: str, signer: Signer, form: t.Form[Any], values: Sequence[Any], *, timeout: float | None = None
+        self,
+        program: str,
+        signer: Signer,
+        form: t.Form[Any],
+        values: Sequence[Any],
+        *,
+        near: Address | None = None,
+        timeout: float | None = None,
     ) -> Address:
         """Like `create`, with the arguments of the program's `init`. If that refuses, no object is made."""
-        return await self._registry.create(program, signer, form, values, Wait(timeout, OUTCOME_SECONDS))
+        return await self._registry.create(program, signer, form, values, near, Wait(timeout, OUTCOME_SECONDS))
+
+    async def hand_over(self, object: Address, owner: Address, signer: Signer, *, timeout: float | None = None) -> None:
+        """Makes another key, or an object of the same family, the owner of an object. The signer must be its owner now."""
+        await self._registry.hand_over(object, owner, signer, Wait(timeout, OUTCOME_SECONDS))
 
     async def open_calls(self, *, timeout: float | None = None) -> list[OpenCall]:
         """Lists the calls in the connection's journal whose outcome no caller has received, oldest first."""

@@ -15,7 +15,7 @@ from typing import Any, TypeVar
 from websockets.exceptions import InvalidURI
 from websockets.uri import parse_uri
 
-from .channel import Channel, Subscription, copy
+from .channel import Channel, Part, Subscription, copy
 from .codec import Unproven
 from .download import Downloads
 from .error import SmtError, bad_reply, invalid
@@ -233,18 +233,21 @@ class Endpoints:
         return self._network
 
     async def subscribe(
-        self, request: Callable[[], Awaitable[dict[str, Any]]], read: Callable[[Reply], _T], reader: Reader | None = None
+        self, request: Callable[[], Awaitable[list[dict[str, Any]]]], read: Callable[[Reply], _T], reader: Reader | None = None
     ) -> AsyncGenerator[_T | SmtError, None]:
         """Yields the events of a topic across lost connections, and an error for each half minute in which no endpoint has a recent state.
 
-        `request()` gives the parameters of `smt_subscribe` for each start. If `read` raises a retryable error, it starts anew.
+        `request()` gives the parameters of `smt_subscribe` for each start: one topic, or several getters of one object, whose events come
+        together as `parts`. If `read` raises a retryable error, it starts anew.
         """
         retry, report_at, clock = Retry(self), None, asyncio.get_running_loop().time
         while True:
             try:
-                params, channel, subscription = await request(), await self.channel(), Subscription()
+                topics, channel, subscription = await request(), await self.channel(), Subscription()
+                parts = [Part(subscription) for _ in topics] if len(topics) > 1 else [subscription]
                 try:
-                    await (reader or self.reader(None)).call(channel, "smt_subscribe", params, subscription)
+                    for params, part in zip(topics, parts, strict=True):
+                        await (reader or self.reader(None)).call(channel, "smt_subscribe", params, part)
                     while event := await subscription.next():
                         if self._is_closed:
                             raise _closed()

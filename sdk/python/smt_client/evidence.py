@@ -6,16 +6,19 @@ Each function makes one attempt.
 import contextlib
 from collections.abc import Iterator
 
-from . import proofs
+from . import history_receipt, proofs
 from .codec import Reader, Unproven, need
 from .committee import HAND_OVERS_MAX, HandOver, Header
 from .endpoints import Endpoints
 from .error import SmtError, bad_reply
 from .journal import Store
-from .key import address_text
+from .key import Address, address_bytes, address_text, digest
 from .network import Network
 from .payment import Payment
 from .reply import Reply, unhex
+
+#: The node waits so long in one request for an outcome. After that, the next endpoint gets its turn.
+_OUTCOME_WAIT_MS = 8000
 
 
 async def receipt(endpoints: Endpoints, network: Network, id: str, reply: Reply | None = None) -> Payment:
@@ -27,9 +30,35 @@ async def receipt(endpoints: Endpoints, network: Network, id: str, reply: Reply 
         payment = network.verify_receipt(shown)
     except SmtError as error:
         raise bad_reply(error.message) from None
-    if payment.id != id:
+    if payment.id != id or not payment.signed:
         raise bad_reply("the receipt is for another payment")
     return payment
+
+
+async def object_payment(endpoints: Endpoints, network: Network, id: str, payee: Address) -> Payment:
+    """The payment of an object with exactly this id, once it has arrived in the payee's shard."""
+    shown = (await endpoints.ask("smt_getHistoryReceipt", id=id, address=payee)).hex("receipt")
+    with _from_endpoint():
+        payment = history_receipt.verify(network, shown, address_bytes(payee, network.prefix))
+        need(payment.id == id, "it is for another payment")
+        need(payment.answer is None and payment.refusal is None and payment.payer != payee, "it is of a reply or of fees")
+    return payment
+
+
+async def reply_to(endpoints: Endpoints, network: Network, payment: Payment) -> Payment:
+    """An object's only reply to a payment. The endpoint's other fields repeat what the receipt has, without proof."""
+    shown = (await endpoints.ask("smt_getOutcome", id=payment.id, object=payment.payee, timeout_ms=_OUTCOME_WAIT_MS)).hex("receipt")
+    with _from_endpoint():
+        return verify_reply(network, payment, shown)
+
+
+def verify_reply(network: Network, payment: Payment, receipt: bytes) -> Payment:
+    """Raises `Unproven` unless the receipt is that of the object's reply to this payment."""
+    reply = history_receipt.verify(network, receipt, address_bytes(payment.payee, network.prefix))
+    id = digest("smt 2026-12-22 object payment", bytes.fromhex(payment.id)).hex()
+    is_reply = reply.answer is not None or reply.refusal is not None
+    need(is_reply and (reply.id, reply.payer, reply.payee) == (id, payment.payee, payment.payer), "it is the outcome of another payment")
+    return reply
 
 
 class Evidence:
@@ -61,6 +90,29 @@ class Evidence:
         reply = await self._endpoints.ask("smt_getProof", address=address_text(self._account, self._network.prefix))
         with _from_endpoint():
             return proofs.next_seq(reply.hex("proof"), (await self._certified(reply)).state_root, self._account, self._network.level)
+
+    async def epoch(self) -> int:
+        """An epoch of the account's shard that has passed."""
+        reply = await self._endpoints.ask("smt_getProof", address=address_text(self._account, self._network.prefix))
+        with _from_endpoint():
+            return (await self._certified(reply)).epoch
+
+    async def receipts(self, before: int, limit: int) -> list[Payment]:
+        """The payments at consecutive seqs, from `before - 1` downwards. An empty list proves that this first seq is void."""
+        address = address_text(self._account, self._network.prefix)
+        reply = await self._endpoints.ask("smt_getPayerReceipts", address=address, before=str(before), limit=limit)
+        try:
+            found = [self._network.verify_receipt(text) for text in reply.texts("receipts")[:limit]]
+        except SmtError as error:
+            raise bad_reply(error.message) from None
+        with _from_endpoint():
+            fits = (paid.signed and (paid.payer, paid.seq) == (address, before - 1 - at) for at, paid in enumerate(found))
+            need(all(fits), "a receipt is of another seq")
+            if not found:
+                header, proof = await self._certified(reply.part("void")), reply.part("void").hex("proof")
+                need(proofs.consumer(proof, header.state_root, header.epoch, self._account, before - 1) is None, "it withholds a receipt")
+        await self._remember()
+        return found
 
     async def consumer(self, seq: int, known: str) -> bytes | None:
         """The id of the payment that has taken a seq, or None if it was skipped. Nodes find the seq by the id of a payment, `known`."""

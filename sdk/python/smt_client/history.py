@@ -9,15 +9,17 @@ from dataclasses import dataclass
 from . import evidence
 from .endpoints import Endpoints, Retry, Wait, is_closed
 from .error import SmtError, bad_reply, invalid
-from .key import Address, address_bytes, address_text, object_of, split_address
+from .key import Address, address_bytes, address_text, is_object, split_address
 from .network import Network
-from .payment import Payment
+from .payment import Payment, Refusal
 from .reply import Reply
 
 POLL_SECONDS = 0.5
 PAGE_ENTRIES_MAX = 100
 #: `incoming` believes a definite error once it has come so often in a row, and from every endpoint.
 REFUSALS_MIN = 3
+#: The receipt of an object's payment comes an epoch or two after its entry. After so many polls, the endpoint counts as failed.
+UNCERTIFIED_POLLS_MAX = 20
 _CURSOR = re.compile("[0-9a-f]{0,256}")
 
 
@@ -38,9 +40,11 @@ class HistoryEntry:
     epoch: int | None
     #: It is no payment, but the fees that this account has collected in an epoch.
     collected: bool
-    #: It returns a payment that an object has not accepted.
+    #: It is an object's reply, which returns money.
     returned: bool
     cursor: str
+    #: Why the object has returned it.
+    refusal: Refusal | None = None
 
 
 async def history(endpoints: Endpoints, address: Address, timeout: float | None) -> AsyncGenerator[HistoryEntry, None]:
@@ -86,8 +90,8 @@ async def incoming(endpoints: Endpoints, address: Address, after: str) -> AsyncG
             _check_ascending(cursors)
             if following < cursors[-1]:
                 raise bad_reply("the history goes backwards")
-            for entry in filter(_has_receipt, entries):
-                payment = await evidence.receipt(endpoints, network, entry.id)
+            for entry in filter(_is_payment_in, entries):
+                payment = await _proven(endpoints, network, entry, address)
                 if payment.payee != address:
                     raise bad_reply("the payment is for another account")
                 yield dataclasses.replace(payment, cursor=entry.cursor)
@@ -117,10 +121,21 @@ def _explained(error: SmtError) -> SmtError:
     return SmtError("pruned", f"the endpoints have deleted payments that come next. {advice}", details=error.details, from_node=True)
 
 
-def _has_receipt(entry: HistoryEntry) -> bool:
-    """Whether a key has signed it as a payment to this account."""
-    _, payer = split_address(entry.counterparty)
-    return entry.direction == "in" and not entry.collected and object_of(payer) != payer
+def _is_payment_in(entry: HistoryEntry) -> bool:
+    return entry.direction == "in" and not entry.collected and not entry.returned
+
+
+async def _proven(endpoints: Endpoints, network: Network, entry: HistoryEntry, payee: Address) -> Payment:
+    if not is_object(split_address(entry.counterparty)[1]):
+        return await evidence.receipt(endpoints, network, entry.id)
+    for _ in range(UNCERTIFIED_POLLS_MAX):
+        try:
+            return await evidence.object_payment(endpoints, network, entry.id, payee)
+        except SmtError as error:
+            if error.kind != "not_yet":
+                raise
+        await asyncio.sleep(POLL_SECONDS)
+    raise bad_reply("it has no receipt for a payment that it lists")
 
 
 def _entries(reply: Reply) -> list[HistoryEntry]:
@@ -145,6 +160,7 @@ def _entry(entry: Reply) -> HistoryEntry:
         collected=entry.flag("collected"),
         returned=entry.flag("returned"),
         cursor=_cursor(entry, "cursor"),
+        refusal=Refusal(entry.part("refusal").text("kind"), entry.part("refusal").text("text")) if entry.has("refusal") else None,
     )
 
 

@@ -1,7 +1,7 @@
 """Stores signed payments and calls before they are sent, in one SQLite database for each network: `python/GENESIS/journal.sqlite3`.
 
-**A seq is used once**, and so is an idempotency key: unique indexes see to that, not the locks. A lock on an account makes its payers take
-turns. A lock on a payment or call, its *claim*, says that a live caller will get its outcome.
+**A seq is used once**, and so is an idempotency key unless its payment is void: unique indexes see to that, not the locks. A lock on an
+account makes its payers take turns. A lock on a payment or call, its *claim*, says that a live caller will get its outcome.
 
 A transaction runs in the event loop without a pause, so a cancellation never comes between its commit and its caller. One that writes
 takes as long as the disk needs to sync.
@@ -38,6 +38,10 @@ _SCHEMA = (
     "CREATE TABLE calls (signed BLOB NOT NULL UNIQUE)",
     f"PRAGMA user_version = {_VERSION}",
 )
+#: The verified history receipts of objects' replies. A journal of this version may lack the table.
+_REPLIES = "CREATE TABLE IF NOT EXISTS replies (payment BLOB PRIMARY KEY, receipt BLOB NOT NULL)"
+#: What searches for idempotency keys have proven about each account's seqs. A journal may lack this table too.
+_SEARCHED = "CREATE TABLE IF NOT EXISTS searched (payer BLOB PRIMARY KEY, spans TEXT NOT NULL)"
 #: The outcome of a payment whose seq something else has taken.
 VOID = b""
 
@@ -103,16 +107,44 @@ class Store:
 
     async def record(self, entry: Entry) -> bool:
         """Stores a payment durably. Returns False if its seq or its idempotency key is taken."""
-        sql = "INSERT OR IGNORE INTO payments (payer, seq, signed, idempotency_key) VALUES (?, ?, ?, ?)"
-        return await self._change(sql, *_place(entry), entry.signed, entry.idempotency_key)
+        sql = "INSERT OR IGNORE INTO payments (payer, seq, signed, idempotency_key, outcome) VALUES (?, ?, ?, ?, ?)"
+        return await self._change(sql, *_place(entry), entry.signed, entry.idempotency_key, entry.outcome)
+
+    async def free_key(self, entry: Entry) -> None:
+        """Closes a void payment, and lets another one have its idempotency key."""
+        await self._change("UPDATE payments SET idempotency_key = NULL, reported = 1 WHERE payer = ? AND seq = ?", *_place(entry))
+
+    async def paid_before(self, payer: bytes, end: int, limit: int) -> list[bytes]:
+        """The receipts of consecutive seqs, from `end - 1` downwards."""
+        sql = "SELECT seq, outcome FROM payments WHERE payer = ? AND seq < ? ORDER BY seq DESC LIMIT ?"
+        receipts: list[bytes] = []
+        for seq, outcome in await self._select(sql, payer, end.to_bytes(8), limit):
+            if not outcome or int.from_bytes(seq) != end - 1 - len(receipts):
+                break
+            receipts.append(outcome)
+        return receipts
+
+    async def searched(self, payer: bytes) -> str | None:
+        return next((spans for (spans,) in await self._select("SELECT spans FROM searched WHERE payer = ?", payer)), None)
+
+    async def keep_searched(self, payer: bytes, spans: str) -> None:
+        await self._change("INSERT OR REPLACE INTO searched VALUES (?, ?)", payer, spans)
 
     async def settle(self, entry: Entry, outcome: bytes) -> None:
-        await self._change("UPDATE payments SET outcome = ? WHERE payer = ? AND seq = ? AND outcome IS NULL", outcome, *_place(entry))
+        sql = "UPDATE payments SET outcome = ? WHERE payer = ? AND seq = ? AND signed = ? AND outcome IS NULL"
+        await self._change(sql, outcome, *_place(entry), entry.signed)
 
     async def report(self, entry: Entry, outcome: bytes) -> bool:
         """Notes that a caller gets this outcome now. Returns whether it is the first."""
-        sql = "UPDATE payments SET outcome = coalesce(outcome, ?), reported = 1 WHERE payer = ? AND seq = ? AND reported = 0"
-        return await self._change(sql, outcome, *_place(entry))
+        sql = "UPDATE payments SET outcome = coalesce(outcome, ?), reported = 1 WHERE payer = ? AND seq = ? AND signed = ? AND reported = 0"
+        return await self._change(sql, outcome, *_place(entry), entry.signed)
+
+    async def reply(self, entry: Entry) -> bytes | None:
+        return next((receipt for (receipt,) in await self._select("SELECT receipt FROM replies WHERE payment = ?", entry.record.id)), None)
+
+    async def keep_reply(self, entry: Entry, receipt: bytes) -> None:
+        """Stores a reply that the caller has verified, because nodes delete it after a while."""
+        await self._change("INSERT OR IGNORE INTO replies VALUES (?, ?)", entry.record.id, receipt)
 
     async def hand_overs(self, shard: int) -> list[bytes]:
         return [encoding for (encoding,) in await self._select("SELECT encoding FROM hand_overs WHERE shard = ? ORDER BY number", shard)]
@@ -203,6 +235,8 @@ class Store:
                 database.execute(statement)
         elif version != _VERSION:
             raise SmtError("store", f"the journal in {self._folder} has version {version}, but this library reads {_VERSION}: upgrade it")
+        database.execute(_REPLIES)
+        database.execute(_SEARCHED)
 
     @contextlib.contextmanager
     def _errors(self) -> Iterator[None]:

@@ -123,6 +123,10 @@ def object_of(first: bytes) -> bytes:
     return first[:16] + bytes(byte ^ 0xFF for byte in first[:16])
 
 
+def is_object(address: bytes) -> bool:
+    return object_of(address) == address
+
+
 def address_text(address: bytes, prefix: str) -> Address:
     return str(codecs.bech32_encode(prefix, codecs.convertbits(address, 8, 5), codecs.Encoding.BECH32M))
 

@@ -2,7 +2,9 @@
 
 import itertools
 import struct
+from typing import NamedTuple
 
+from . import history_receipt
 from .codec import Reader, Unproven, little, need
 from .committee import HAND_OVERS_MAX, LEVEL_MAX, REPLICAS_MAX, Committee, HandOver, Succession, read_members
 from .error import SmtError, invalid
@@ -17,6 +19,20 @@ _VERIFYING_KEY_BYTES = 296
 _BATCH_PAYMENTS_MAX = 1024
 #: The kind of a network and the prefix of its addresses, by the purpose in its genesis file.
 _PURPOSES = [("value", "smt"), ("development", "smtdev"), ("value", "smt"), ("test", "smttest")]
+
+
+class Currency(NamedTuple):
+    """How to show money: one `name` is `10 ** decimals` base units."""
+
+    name: str
+    decimals: int
+
+
+def _read_currency(reader: Reader) -> Currency:
+    need(reader.number(1) == 2, "it has more bytes than it should")
+    name, decimals = reader.take(reader.count(12)), reader.number(1)
+    need(name.isalpha() and decimals <= 18, "its currency is invalid")
+    return Currency(name.decode(), decimals)
 
 
 def genesis_hash(file: bytes, reply: Reply) -> str:
@@ -57,8 +73,10 @@ class Network:
         self.fee, self.unit_price = prices[:2]
         _fee_accounts = reader.take(32 * reader.number(4))
         #: Whether only an object's owner sees its state, log and events.
-        self.is_closed = reader.at < len(file)
-        need(not self.is_closed or reader.number(1) == 1, "it has more bytes than it should")
+        self.is_closed = file.startswith(b"\1", reader.at)
+        reader.take(int(self.is_closed))
+        #: How to show money, or None if the genesis gives it no name. Amounts in this library are always base units.
+        self.currency = _read_currency(reader) if reader.at < len(file) else None
         reader.end()
 
     def __repr__(self) -> str:
@@ -72,12 +90,14 @@ class Network:
     def verify_receipt(self, receipt: bytes | str) -> Payment:
         """Returns the payment that a receipt (bytes or hex) proves to be final, or raises `bad_receipt`. It asks no node.
 
-        Anybody can show you anybody's receipt: check the payee, the amount and the memo, and count each id once.
+        Anybody can show you anybody's receipt: check the payee, the amount and the memo, and count each id once. It also takes
+        the history receipt of an object's payment, or of its reply, which has `answer` or `refusal`.
         """
         if not isinstance(receipt, bytes | bytearray | str):
             raise invalid("a receipt is bytes, or their hex")
+        shown = unhex(receipt) or b"" if isinstance(receipt, str) else bytes(receipt)
         try:
-            return self._verify(unhex(receipt) or b"" if isinstance(receipt, str) else bytes(receipt))
+            return history_receipt.verify(self, shown) if shown.startswith(history_receipt.MARK) else self._verify(shown)
         except Unproven as error:
             raise SmtError("bad_receipt", f"the receipt proves nothing: {error}") from None
 

@@ -13,12 +13,15 @@ from .error import SmtError, bad_reply, invalid
 from .form import Form
 from .key import Address, Signer, public_key_of, split_address
 from .operation import Event, Operation, read_operation
+from .payment import SENT_BYTES_MAX, call_memo
 from .reply import Reply
 from .stream import AsyncStream, Failed
+from .wallet import AsyncWallet
 
 #: After so many endpoints that are behind, one attempt at a read is confirmed: the ordinal that they lack may be false.
 BEHIND_MAX = 2
 _T = TypeVar("_T")
+_U = TypeVar("_U")
 
 
 class AsyncSharedObject:
@@ -30,7 +33,7 @@ class AsyncSharedObject:
         if key is not None:
             public_key_of(key)
         self._prefix, _ = split_address(address)
-        self._address, self._signer = address.lower(), key
+        self._address, self._signer, self._connection = address.lower(), key, connection
         self._endpoints, self._calls = connection._endpoints, connection._calls
 
     @property
@@ -50,6 +53,37 @@ class AsyncSharedObject:
         arguments = self._encode(method, form, values)
         answer = await self._calls.operate(self._key(), self._address, method, arguments, Wait(timeout, OUTCOME_SECONDS))
         return returns.decode(answer, self._prefix)
+
+    async def change_paying(
+        self,
+        method: int,
+        form: Form[Any],
+        values: Sequence[Any],
+        returns: Form[_T],
+        *,
+        pay: int = 0,
+        idempotency_key: str | None = None,
+        idempotency_period: float | None = None,
+        timeout: float | None = None,
+    ) -> _T:
+        """Calls a payable method. Without money this is `change`, and an idempotency key is the error `amount_zero`.
+
+        With money the call is a payment of the key, so it follows the rules of `AsyncWallet.pay`, and its answer or refusal is verified. It
+        is stored in the connection's journal, or else in the default one.
+        """
+        if t.u64.read(pay, "") == 0 and idempotency_key is None:
+            return await self.change(method, form, values, returns, timeout=timeout)
+        if len(arguments := self._encode(method, form, values)) > SENT_BYTES_MAX:
+            raise invalid(f"the arguments have {len(arguments)} bytes; a call with money has at most {SENT_BYTES_MAX}")
+        wallet = AsyncWallet(self._connection, self._key(), self._connection._journal)
+        memo = call_memo(method, arguments)
+        payment = await wallet.pay(
+            self._address, pay, memo, idempotency_key=idempotency_key, idempotency_period=idempotency_period, timeout=timeout
+        )
+        try:
+            return returns.decode(payment.answer or b"", self._prefix)
+        except SmtError as error:
+            raise SmtError(error.kind, error.message, details={"id": payment.id}) from None
 
     def operations(self, start: int | None = None) -> AsyncStream[Operation]:
         """The operations on this object in order and without omissions, from the ordinal `start` or from now on."""
@@ -103,8 +137,8 @@ class AsyncSharedObject:
             self._calls.saw(address, operation.ordinal)
             return operation
 
-        async def request() -> dict[str, Any]:
-            return {"topic": "object", "address": address, "from": str(start)}
+        async def request() -> list[dict[str, Any]]:
+            return [{"topic": "object", "address": address, "from": str(start)}]
 
         async def items() -> AsyncGenerator[_T | SmtError, None]:
             await begin()
@@ -151,7 +185,19 @@ class AsyncAnswer(Generic[_T]):
 
         `failed` gets the program's errors, and one for each half minute in which no endpoint has a recent state. Otherwise they raise.
         """
-        return AsyncStream(self._endpoints, self._answers(), failed)
+        return AsyncStream(self._endpoints, self._answers([self], lambda values: values[0]), failed)
+
+    def watch_with(self, *others: "AsyncAnswer[Any]", failed: Failed | None = None) -> AsyncStream[tuple[Any, ...]]:
+        """This answer and others as a tuple, now and whenever one changes. Each tuple belongs to one state of the object.
+
+        All must have the same object and the same key. If a getter fails, its error takes the place of the tuple, as in `watch`.
+        """
+        if not all(isinstance(other, AsyncAnswer) and other._reader() == self._reader() for other in others):
+            raise invalid("answers are watched together only if they have the same object and key")
+        return AsyncStream(self._endpoints, self._answers([self, *others], tuple), failed)
+
+    def _reader(self) -> tuple[Address, bytes | None]:
+        return self._address, None if self._signer is None else public_key_of(self._signer)
 
     async def _read(self, is_confirmed: bool, timeout: float | None) -> _T:
         behind = 0
@@ -182,27 +228,30 @@ class AsyncAnswer(Generic[_T]):
         saw(reply.number("ordinal"))
         return answer
 
-    async def _answers(self) -> AsyncGenerator[_T | SmtError, None]:
+    async def _answers(self, getters: "list[AsyncAnswer[Any]]", join: Callable[[list[Any]], _U]) -> AsyncGenerator[_U | SmtError, None]:
         oldest, is_stale, reader = 0, False, self._endpoints.reader(self._signer)
-        last: bytes | str | None = None
+        last: list[bytes] | str | None = None
 
-        async def request() -> dict[str, Any]:
+        async def request() -> list[dict[str, Any]]:
             nonlocal oldest, is_stale
             if is_stale:
                 # If this fails, the watch stays behind and comes here again.
                 with contextlib.suppress(SmtError):
                     await self._read_once(True)
             oldest, is_stale = self._calls.newest(self._address), False
-            return {**self._request, "topic": "answer", "address": self._address, "patches": True}
+            return [{**getter._request, "topic": "answer", "address": self._address, "patches": True} for getter in getters]
 
-        def read(event: Reply) -> bytes | SmtError:
+        def read(event: Reply) -> list[bytes] | SmtError:
             nonlocal is_stale
-            if is_stale := event.number("ordinal") < oldest:
+            parts = event.parts("parts") if len(getters) > 1 else [event]
+            ordinal = max(part.number("ordinal") for part in parts)
+            if is_stale := ordinal < oldest:
                 raise SmtError("behind", "this replica is behind an earlier answer", True)
-            answer = event.error() if event.has("error") else event.hex("answer")
-            if isinstance(answer, SmtError) and reader.can_help(answer):
-                raise SmtError(answer.kind, answer.message, True)
-            self._calls.saw(self._address, event.number("ordinal"))
+            error = next((part.error() for part in parts if part.has("error")), None)
+            if error and reader.can_help(error):
+                raise SmtError(error.kind, error.message, True)
+            answer = error or [part.hex("answer") for part in parts]
+            self._calls.saw(self._address, ordinal)
             return answer
 
         async with contextlib.aclosing(self._endpoints.subscribe(request, read, reader)) as answers:
@@ -213,7 +262,9 @@ class AsyncAnswer(Generic[_T]):
                     if before != last or answer.retryable:
                         yield answer
                 elif before != last:
-                    yield self._decode(answer)
+                    values = [getter._decode(part) for getter, part in zip(getters, answer, strict=True)]
+                    errors = [value for value in values if isinstance(value, SmtError)]
+                    yield errors[0] if errors else join(values)
 
     def _decode(self, answer: bytes) -> _T | SmtError:
         try:

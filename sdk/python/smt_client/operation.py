@@ -24,13 +24,14 @@ class Emitted:
 
 @dataclass(frozen=True)
 class Sent:
-    """A payment that an object has made, or a message, which has a `method`."""
+    """A payment that an object has made, a message, which has a `method`, or a `reply`."""
 
     id: str
     sender: Address
     to: Address
     amount: int
     method: int | None
+    reply: bool
 
 
 @dataclass(frozen=True)
@@ -46,9 +47,10 @@ class Operation:
     time: float
     answer: bytes | None
     error: SmtError | None
-    #: `signed`, `payment`, `message` or `schedule`.
+    #: `signed`, `payment`, `message`, `reply`, `call` or `schedule`. A `call` is an operation of another object that has called this
+    #: one: it has only this object's events, and neither arguments nor an answer.
     origin: str
-    #: The amount of the payment that has caused it, or 0.
+    #: The money that came with it, or 0.
     amount: int
     events: list[Emitted]
     log: list[str]
@@ -95,4 +97,4 @@ def _emitted(event: Reply) -> Emitted:
 
 def _sent(sent: Reply) -> Sent:
     method = sent.count("method") if sent.has("method") else None
-    return Sent(sent.hex("id", 32).hex(), sent.address("from"), sent.address("to"), sent.number("amount"), method)
+    return Sent(sent.hex("id", 32).hex(), sent.address("from"), sent.address("to"), sent.number("amount"), method, sent.flag("reply"))

@@ -4,16 +4,19 @@ from .error import bad_reply
 
 COPY, INSERT = 0, 1
 HEAD_BYTES = 16
+#: This bit of the first number means that the next notification belongs to the same change.
+MORE = 1 << 63
 ANSWER_BYTES_MAX = 256 << 10
 #: No patch is longer than one that inserts the longest answer.
 PATCH_BYTES_MAX = ANSWER_BYTES_MAX + 5
 
 
-def read_frame(message: bytes) -> tuple[str, str, bytes]:
-    """Returns the subscription, the ordinal and the patch."""
+def read_frame(message: bytes) -> tuple[str, str, bytes, bool]:
+    """Returns the subscription, the ordinal, the patch, and whether more of the change follows."""
     if not 0 <= len(message) - HEAD_BYTES <= PATCH_BYTES_MAX:
         raise bad_reply("a binary message is too short or too long")
-    return str(_number(message[:8])), str(_number(message[8:HEAD_BYTES])), message[HEAD_BYTES:]
+    first = _number(message[:8])
+    return str(first % MORE), str(_number(message[8:HEAD_BYTES])), message[HEAD_BYTES:], first >= MORE
 
 
 def apply_patch(old: bytes, patch: bytes) -> bytes:

@@ -4,9 +4,32 @@ import struct
 from dataclasses import dataclass, field
 
 from .codec import Reader
-from .key import Address, digest
+from .key import Address, digest, is_object
 
 MEMO_BYTES_MAX = 64
+#: The limit of the arguments of a call with money, and of its answer.
+SENT_BYTES_MAX = 1024
+#: A memo that is a call has this first byte, which begins no text, then the method and the arguments.
+_CALL = b"\xff"
+CALL_BYTES_MAX = 5 + SENT_BYTES_MAX
+
+
+def call_memo(method: int, arguments: bytes) -> bytes:
+    """The memo with which a payment calls a method. `arguments` is a CBOR array."""
+    return _CALL + struct.pack("<I", method) + arguments
+
+
+def memo_bytes_max(payee: bytes, memo: bytes) -> int:
+    """How long this memo may be in a payment to this payee."""
+    return CALL_BYTES_MAX if memo.startswith(_CALL) and is_object(payee) else MEMO_BYTES_MAX
+
+
+@dataclass(frozen=True)
+class Refusal:
+    """Why an object has refused a payment. `kind` is the program's word, or one of the network, such as `not_payable`."""
+
+    kind: str
+    text: str
 
 
 @dataclass(frozen=True)
@@ -19,20 +42,26 @@ class Payment:
     amount: int
     memo: bytes
     seq: int
-    #: The payment is in this epoch's state of the payer's shard at the latest.
+    #: The payment is in this epoch's state of the signers' shard at the latest.
     epoch: int
     #: Proves to anybody who knows the genesis that the payment is final.
     receipt: bytes = field(repr=False)
-    #: The payment as its payer has signed it.
+    #: The payment as its payer has signed it. It is empty if the receipt is a history receipt.
     signed: bytes = field(repr=False)
-    #: A stage after `final` is the endpoint's word.
+    #: A stage after `final` is the endpoint's word, unless the payment has an `answer`.
     stage: str = "final"
     #: The key that `pay` was given.
     idempotency_key: str | None = None
-    #: An earlier call has signed it.
+    #: An earlier call has signed it, perhaps on another device.
     replayed: bool = False
     #: In `incoming`: pass it as `after` to continue after this payment.
     cursor: str | None = None
+    #: The answer of an object, in CBOR. `pay` sets it once the object has accepted the payment. The receipt of the reply has it too.
+    answer: bytes | None = None
+    #: The history receipt of the object's reply, which proves `answer`.
+    reply_receipt: bytes | None = field(default=None, repr=False)
+    #: Only in the receipt of a reply: the object has refused a payment, and this credit returns the money.
+    refusal: Refusal | None = None
 
     @property
     def memo_text(self) -> str:
@@ -60,13 +89,13 @@ class Record:
     payer: bytes
     seq: int
     terms: Terms
-    #: Random, so that the receipt of an earlier payment with equal terms never fits.
+    #: Derived from the idempotency key, or else random, so that the receipt of an earlier payment with equal terms never fits.
     nonce: int
 
     @staticmethod
     def read(reader: Reader) -> "Record":
         network, payer, seq = reader.number(4), reader.take(32), reader.number(8)
-        terms = Terms(reader.take(32), reader.number(8), reader.take(reader.count(MEMO_BYTES_MAX)))
+        terms = Terms(reader.take(32), reader.number(8), reader.take(reader.count(CALL_BYTES_MAX)))
         return Record(network, payer, seq, terms, reader.number(8))
 
     def encode(self) -> bytes:

@@ -4,6 +4,7 @@ The rules for the shape of a trie are not checked: the hashes bind a proof to a 
 """
 
 import struct
+from dataclasses import dataclass
 
 from blake3 import blake3
 
@@ -14,6 +15,28 @@ _TRITS = 162
 _SKIP_MAX = 105
 _EMPTY = bytes(32)
 _MIDSTATE_FORM = 128
+
+
+@dataclass(frozen=True)
+class SlotProof:
+    """A path in the transaction trie of a cut that is proven to be in the history."""
+
+    epoch: int
+    transactions: bytes
+    path: bytes
+
+    @staticmethod
+    def read(reader: Reader, state_root: bytes, epoch: int) -> "SlotProof":
+        """Reads a seq proof. `epoch` is that of the header."""
+        state = _state(reader, state_root)
+        cut, count, transactions = reader.number(8), reader.take(4), reader.take(32)
+        entry = digest("smt 2026-11-20 epoch transactions", little(cut, 8), transactions, count)
+        history = _history_root(reader.take(reader.number(4)), entry, cut - 1, epoch)
+        need(digest("smt 2026-11-20 history root", little(epoch, 8), history) == state[104:136], "the cut is not in the history")
+        return SlotProof(cut, transactions, reader.take(reader.number(4)))
+
+    def value(self, key: bytes) -> bytes | None:
+        return trie_value(self.path, self.transactions, key, 0)
 
 
 def next_seq(proof: bytes, state_root: bytes, address: bytes, level: int) -> int:
@@ -29,13 +52,8 @@ def next_seq(proof: bytes, state_root: bytes, address: bytes, level: int) -> int
 def consumer(proof: bytes, state_root: bytes, epoch: int, address: bytes, seq: int) -> bytes | None:
     """The id of the payment that has consumed a seq, or None if the seq was skipped. `epoch` is that of the header."""
     reader = Reader(proof)
-    state = _state(reader, state_root)
-    cut, count, transactions = reader.number(8), reader.take(4), reader.take(32)
-    entry = digest("smt 2026-11-20 epoch transactions", little(cut, 8), transactions, count)
-    history = _history_root(reader.take(reader.number(4)), entry, cut - 1, epoch)
-    need(digest("smt 2026-11-20 history root", little(epoch, 8), history) == state[104:136], "the cut is not in the history")
     key = digest("smt 2026-11-20 transaction key", address, little(seq, 8))
-    value = trie_value(reader.take(reader.number(4)), transactions, key, 0) or b""
+    value = SlotProof.read(reader, state_root, epoch).value(key) or b""
     reader.end()
     need(value == b"\x01" or len(value) == 33 and value[0] == 0, "the cut has not consumed the seq")
     return value[1:] or None

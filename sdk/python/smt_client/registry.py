@@ -1,4 +1,4 @@
-"""Publishes programs and creates objects, through the registry of the endpoint's shard."""
+"""Publishes programs, creates objects and hands them over. A registry serves the programs and objects of its own shard."""
 
 import contextlib
 from collections.abc import Sequence
@@ -10,13 +10,13 @@ from . import form as t
 from .calls import Calls, check_length
 from .endpoints import Endpoints, Wait
 from .error import SmtError, bad_reply, invalid
-from .key import Address, Signer, address_text, digest, split_address
+from .key import Address, Signer, address_bytes, address_text, digest, split_address
 from .reply import unhex
 
 MODULE_BYTES_MAX = 512 << 10
 PART_BYTES = 64_000
 FUEL_MAX = 60_000_000
-_UPLOAD, _PUBLISH, _CREATE = 1, 2, 3
+_UPLOAD, _PUBLISH, _CREATE, _HAND_OVER = 1, 2, 3, 12
 
 
 class Registry:
@@ -41,18 +41,32 @@ class Registry:
         await self._call(signer, _PUBLISH, [program, len(parts)], wait)
         return program.hex()
 
-    async def create(self, program: str, signer: Signer, form: t.Form[Any], values: Sequence[Any], wait: Wait) -> Address:
+    async def create(self, program: str, signer: Signer, form: t.Form[Any], values: Sequence[Any], near: Address | None, wait: Wait) -> Address:
         name = unhex(program) if isinstance(program, str) else None
         if name is None or len(name) != 32:
             raise invalid("a program is named by 64 hex digits, as `publish` returns them")
         async with self._endpoints.within(wait):
             prefix = (await self._endpoints.network(wait)).prefix
         arguments = form.write(values, prefix)
-        return t.address.decode(await self._call(signer, _CREATE, [name, arguments] if values else [name], wait), prefix)
+        if near is None:
+            return t.address.decode(await self._call(signer, _CREATE, [name, arguments] if values else [name], wait), prefix)
+        beside = address_bytes(near, prefix)
+        return t.address.decode(await self._call(signer, _CREATE, [name, arguments, beside], wait, beside), prefix)
 
-    async def _call(self, signer: Signer, method: int, values: list[object], wait: Wait) -> bytes:
+    async def hand_over(self, object: Address, owner: Address, signer: Signer, wait: Wait) -> None:
         async with self._endpoints.within(wait):
-            registry = self._address or await self._find(wait)
+            prefix = (await self._endpoints.network(wait)).prefix
+        beside = address_bytes(object, prefix)
+        await self._call(signer, _HAND_OVER, [beside, address_bytes(owner, prefix)], wait, beside)
+
+    async def _call(self, signer: Signer, method: int, values: list[object], wait: Wait, beside: bytes | None = None) -> bytes:
+        """Calls the registry in the shard of `beside`, or else that of the connection."""
+        async with self._endpoints.within(wait):
+            if beside is None:
+                registry = self._address or await self._find(wait)
+            else:
+                network = await self._endpoints.network(wait)
+                registry = address_text(network.registry(network.shard_of(beside)), network.prefix)
         try:
             return await self._calls.operate(signer, registry, method, check_length(cbor2.dumps(values)), wait, FUEL_MAX)
         except SmtError as error:

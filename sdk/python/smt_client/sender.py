@@ -6,6 +6,9 @@
 3. The next seq follows the last one in the journal. A higher one counts only if an account proof shows it.
 4. The payment is in the journal before it leaves the process, and is always resent as the same bytes.
 5. Only its verified receipt makes it paid, and only a seq proof makes it void. Nothing else that an endpoint says ends it.
+6. An object may still refuse a final payment. So that payment stays open until the receipt of the object's reply is verified.
+7. A new payment with a key is signed only after a search for that key (`search.py`). A void payment does not use up its key, so its request
+   starts over: another device may have paid at another seq.
 """
 
 import contextlib
@@ -13,14 +16,16 @@ import functools
 import secrets
 from dataclasses import dataclass
 
+from .codec import Reader, Unproven
 from .endpoints import Endpoints, Wait, is_unproven
 from .error import SmtError
-from .evidence import Evidence
+from .evidence import Evidence, reply_to, verify_reply
 from .journal import VOID, Entry, Store
 from .key import Address, Signer, account_of, address_text, signature
 from .network import Network
-from .payment import Record, Terms
+from .payment import Payment, Record, Terms
 from .reply import unhex
+from .search import Search, nonce_of
 
 #: These errors claim that a payment's seq is taken, perhaps by the payment itself.
 TAKEN = {"pruned", "seq_conflict", "seq_used", "void"}
@@ -57,17 +62,24 @@ class Sender:
         self.evidence = Evidence(endpoints, network, store, account_of(payer))
         self._endpoints, self._signer = endpoints, signer
 
-    async def prepare(self, terms: Terms, key: str | None, claims: contextlib.ExitStack, wait: Wait) -> tuple[Entry, bool]:
+    async def prepare(self, terms: Terms, key: str | None, period: float, claims: contextlib.ExitStack, wait: Wait) -> tuple[Entry, bool]:
         """Returns the stored payment for a request, and whether an earlier call has signed it. A keyless one is claimed."""
         if earlier := await self._earlier(terms, key, claims):
             return earlier, True
         async with self._endpoints.session().lock(self.payer), self.store.turn(self.payer):
             while not (earlier := await self._earlier(terms, key, claims)):
                 said = await self._next(wait)
+                nonce = secrets.randbits(64) if key is None else nonce_of(self.payer, key)
+                search = Search(self._endpoints, self.network, self.store, self.evidence, self.payer)
+                if key is not None and period > 0 and (found := await search.find(said.next_seq, nonce, period, wait)):
+                    entry = _with_terms(Entry(Record.read(Reader(found.signed)), found.signed, key, found.receipt), terms)
+                    # If this journal has lost that seq to the payment, it has no place for it. A later call finds it by searching again.
+                    await self.store.record(entry)
+                    return entry, True
                 if said.balance < terms.amount + self.network.fee:
                     needs = f"the payment needs {terms.amount} and a fee of {self.network.fee}"
                     raise SmtError("insufficient_funds", f"the account has {said.balance}, {needs}; nothing was signed")
-                record = Record(self.network.number, self.payer, said.next_seq, terms, secrets.randbits(64))
+                record = Record(self.network.number, self.payer, said.next_seq, terms, nonce)
                 entry = Entry(record, record.encode() + await signature(self._signer, self.payer, record.id), key)
                 if key is None:
                     self.store.claim(record.id, claims)
@@ -94,6 +106,19 @@ class Sender:
             return entry.outcome
         return await self._endpoints.repeat(lambda: self._submit(entry), wait, lambda error: error.kind != "store" or error.from_node)
 
+    async def reply(self, entry: Entry, payment: Payment, wait: Wait) -> Payment:
+        """Waits for the object's reply to an entry's final payment, and stores it."""
+        if stored := await self.store.reply(entry):
+            try:
+                return verify_reply(self.network, payment, stored)
+            except Unproven as error:
+                raise SmtError("store", f"the journal has a reply that does not verify: {error}") from None
+        # The wait may be long, and later payments need not repeat what is proven.
+        await self.store.settle(entry, payment.receipt)
+        reply = await self._endpoints.repeat(lambda: reply_to(self._endpoints, self.network, payment), wait, is_unproven)
+        await self.store.keep_reply(entry, reply.receipt)
+        return reply
+
     async def _still_open(self, ids: set[bytes]) -> list[Entry]:
         """A payment may have been reported just before its claim was free."""
         return [entry for entry in await self.store.open_payments(self.payer) if entry.record.id in ids] if ids else []
@@ -102,10 +127,10 @@ class Sender:
         if key is None:
             return next(iter(await self.unclaimed(claims, terms)), None)
         entry = await self.store.by_key(self.payer, key)
-        if entry and entry.record.terms != terms:
-            details = {"id": entry.record.id.hex(), "idempotency_key": key}
-            raise SmtError("idempotency_mismatch", "the idempotency key names a payment with other terms", False, details)
-        return entry
+        if entry and entry.outcome == VOID:
+            await self.store.free_key(entry)
+            return None
+        return entry and _with_terms(entry, terms)
 
     async def _next(self, wait: Wait) -> Account:
         """Returns the account once its next seq is explained."""
@@ -160,6 +185,14 @@ class Sender:
                 # If it is our own id, the receipt will follow.
                 return None if await self.evidence.consumer(record.seq, known.hex()) == record.id else VOID
         return None
+
+
+def _with_terms(entry: Entry, terms: Terms) -> Entry:
+    """Passes the payment of an idempotency key, unless it has other terms."""
+    if entry.record.terms != terms:
+        details = {"id": entry.record.id.hex(), "idempotency_key": entry.idempotency_key or ""}
+        raise SmtError("idempotency_mismatch", "the idempotency key names a payment with other terms", False, details)
+    return entry
 
 
 def _in_the_way(earlier: Entry, cause: SmtError) -> SmtError:

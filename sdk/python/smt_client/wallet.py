@@ -10,13 +10,14 @@ from typing import Literal, TypeAlias, TypeVar
 from . import evidence, history
 from . import form as t
 from .connection import AsyncConnection
-from .endpoints import Wait
+from .endpoints import Wait, is_unproven
 from .error import SmtError, bad_reply, invalid
 from .history import HistoryEntry
 from .journal import VOID, Entry, JournalLike, journal_of
-from .key import PREFIXES, Address, Signer, account_of, address_bytes, address_text, public_key_of, split_address
-from .payment import MEMO_BYTES_MAX, Payment, Terms
+from .key import PREFIXES, Address, Signer, account_of, address_bytes, address_text, is_object, public_key_of, split_address
+from .payment import Payment, Terms, memo_bytes_max
 from .reply import Reply
+from .search import IDEMPOTENCY_PERIOD_SECONDS
 from .sender import Sender, account
 from .stream import AsyncStream, Failed
 
@@ -82,36 +83,47 @@ class AsyncWallet:
         payee: Address,
         amount: int,
         memo: str | bytes = "",
-        wait: WaitFor = "final",
+        wait: WaitFor | None = None,
         *,
         idempotency_key: str | None = None,
+        idempotency_period: float | None = None,
         timeout: float | None = None,
     ) -> Payment:
         """Pays, and returns the fields of the verified receipt once the payment is `final`, `snapshotted` or `credited`.
 
-        An `idempotency_key` (1 to 255 bytes) names one payment for ever, so with it you can always repeat the call. Without one, each call
-        is a new payment, unless an equal one without a key is still open: then that one is continued.
+        An `idempotency_key` (1 to 255 bytes) names one payment, so with it you can always repeat the call. Without one, each call is a new
+        payment, unless an equal one without a key is still open: then that one is continued.
+
+        The journal knows its own keys for ever. For a key that another device has used, the wallet searches the account's payments of
+        the last `idempotency_period` seconds, by default 24 hours; 0 turns that off. If the search is incomplete, it signs nothing and
+        raises `outcome_unknown`.
 
         After `outcome_unknown` or a cancellation, the payment may happen and stays open: repeat the call, or use `finish_payments`.
-        After `paid` it is final, but has not reached the later stage. After `void` it never happens. With any other error, this call has
-        signed nothing.
+        After `paid` it is final, but has not reached the later stage. After `void`, which needs a call without a key, it never happens.
+        With any other error, this call has signed nothing that can be paid.
+
+        `wait` is `final` by default if the payee is a key. A payment to an object returns with the object's verified `answer`, unless `wait`
+        is `final`. If the object refuses it, the error has `refused` set, and the money is on its way back.
         """
-        memo_bytes = _check(amount, memo, wait, idempotency_key)
+        wait = _usual_stage(payee) if wait is None else wait
+        memo_bytes = _check(payee, amount, memo, wait, idempotency_key)
         if split_address(payee)[1] == account_of(self._payer):
             raise SmtError("self_payment", "payer and payee are the same account")
+        period = IDEMPOTENCY_PERIOD_SECONDS if idempotency_period is None else idempotency_period
+        if not (isinstance(period, int | float) and period >= 0):
+            raise invalid("an idempotency period is a number of seconds, and not negative")
         time = Wait(timeout)
         while True:
             with contextlib.ExitStack() as claims:
                 async with self._endpoints.within(time):
                     sender = await self._sender(time)
                     terms = Terms(address_bytes(payee, sender.network.prefix), amount, memo_bytes)
-                    entry, replayed = await sender.prepare(terms, idempotency_key, claims, time)
+                    entry, replayed = await sender.prepare(terms, idempotency_key, period, claims, time)
                 outcome = await self._outcome(sender, entry, time)
-                result = _result(sender, entry, outcome, replayed)
-                if isinstance(result, Payment):
-                    result = await self._reach(result, wait, time)
+                result = await self._await(sender, entry, _result(sender, entry, outcome, replayed), wait, time)
                 # The claim makes us the first. If its lock was lost and another caller has this payment, ours is a new one.
-                if await _report(sender, entry, outcome):
+                # A key whose payment is void may be paid at another seq, so its call starts over too.
+                if await _report(sender, entry, outcome) and (outcome != VOID or idempotency_key is None):
                     if isinstance(result, SmtError):
                         raise result
                     return result
@@ -133,19 +145,20 @@ class AsyncWallet:
                 sender = await self._sender(wait)
                 entries = await sender.unclaimed(claims)
             # The last one first: an earlier one may be too old for any proof, and would use up the time.
-            outcomes: dict[Entry, bytes | SmtError] = {}
+            outcomes: dict[Entry, tuple[bytes, Payment | SmtError] | SmtError] = {}
             for entry in reversed(entries):
                 try:
-                    outcomes[entry] = await self._outcome(sender, entry, wait)
+                    outcome, stage = await self._outcome(sender, entry, wait), _usual_stage(_open_payment(sender, entry).payee)
+                    outcomes[entry] = outcome, await self._await(sender, entry, _result(sender, entry, outcome, True), stage, wait)
                 except SmtError as error:
                     outcomes[entry] = error
             # They are reported only now, so that a cancellation loses no outcome.
             results: list[tuple[OpenPayment, Payment | SmtError]] = []
             for entry in entries:
                 try:
-                    if isinstance(outcome := outcomes[entry], SmtError):
-                        raise outcome
-                    result = _result(sender, entry, outcome, True)
+                    if isinstance(found := outcomes[entry], SmtError):
+                        raise found
+                    outcome, result = found
                     if await _report(sender, entry, outcome):
                         results.append((_open_payment(sender, entry), result))
                 except SmtError as error:
@@ -153,9 +166,19 @@ class AsyncWallet:
             return results
 
     async def reach(self, payment: Payment, wait: WaitFor, *, timeout: float | None = None) -> Payment:
-        """Waits until a payment has reached a later stage, according to the endpoint. Otherwise it raises `paid`."""
+        """Waits until a payment has reached a later stage, according to the endpoint. Otherwise it raises `paid`.
+
+        For a payment to an object, it waits for the outcome as `pay` does.
+        """
         t.choice(*_REACHED).write(wait, "")
-        if isinstance(result := await self._reach(payment, wait, Wait(timeout)), SmtError):
+        if _needs_reply(payment, wait):
+            async with self._endpoints.within(Wait(timeout)) as time:
+                network = await self._endpoints.network(time)
+                reply = await self._endpoints.repeat(lambda: evidence.reply_to(self._endpoints, network, payment), time, is_unproven)
+            result = _with_reply(payment, reply)
+        else:
+            result = await self._reach(payment, wait, Wait(timeout))
+        if isinstance(result, SmtError):
             raise result
         return result
 
@@ -217,6 +240,18 @@ class AsyncWallet:
         except SmtError as error:
             raise _unknown(entry, error) from error
 
+    async def _await(self, sender: Sender, entry: Entry, result: Payment | SmtError, stage: str, wait: Wait) -> Payment | SmtError:
+        """Returns what the caller gets once a final payment has reached a stage. Raises if the payment must stay open."""
+        if isinstance(result, SmtError):
+            return result
+        if not _needs_reply(result, stage):
+            return await self._reach(result, stage, wait)
+        try:
+            async with self._endpoints.within(wait):
+                return _with_reply(result, await sender.reply(entry, result, wait))
+        except SmtError as error:
+            raise _unknown(entry, error) from error
+
     async def _reach(self, payment: Payment, stage: str, wait: Wait) -> Payment | SmtError:
         def read(reply: Reply) -> str:
             if reply.text("stage") not in _REACHED[stage]:
@@ -234,14 +269,32 @@ class AsyncWallet:
         return dataclasses.replace(payment, stage=reached)
 
 
-def _check(amount: int, memo: str | bytes, wait: str, key: str | None) -> bytes:
+def _usual_stage(payee: Address) -> WaitFor:
+    """An object may still refuse a payment that is final."""
+    return "credited" if is_object(split_address(payee)[1]) else "final"
+
+
+def _needs_reply(payment: Payment, stage: str) -> bool:
+    return stage != "final" and is_object(split_address(payment.payee)[1])
+
+
+def _with_reply(payment: Payment, reply: Payment) -> Payment | SmtError:
+    """The payment with the object's answer, or the refusal as an error."""
+    if reply.refusal is None:
+        return dataclasses.replace(payment, stage="credited", answer=reply.answer, reply_receipt=reply.receipt)
+    key = payment.idempotency_key
+    details = {"id": payment.id} | ({} if key is None else {"idempotency_key": key})
+    return SmtError(reply.refusal.kind, reply.refusal.text or reply.refusal.kind, False, details, refused=True)
+
+
+def _check(payee: Address, amount: int, memo: str | bytes, wait: str, key: str | None) -> bytes:
     """Refuses what every node would refuse, because such a payment would stay open for ever. Returns the memo's bytes."""
     t.tuple(t.u64, t.choice(*_REACHED)).write([amount, wait], "")
     if amount == 0:
         raise SmtError("amount_zero", "the amount is 0")
     memo_bytes = memo if isinstance(memo, bytes) else t.string.read(memo, "").encode()
-    if len(memo_bytes) > MEMO_BYTES_MAX:
-        raise SmtError("memo_too_long", f"a memo has at most {MEMO_BYTES_MAX} bytes, not {len(memo_bytes)}")
+    if len(memo_bytes) > (most := memo_bytes_max(split_address(payee)[1], memo_bytes)):
+        raise SmtError("memo_too_long", f"a memo has at most {most} bytes, not {len(memo_bytes)}")
     if key is not None and not 1 <= len(t.string.read(key, "").encode()) <= IDEMPOTENCY_KEY_BYTES_MAX:
         raise invalid(f"an idempotency key has 1 to {IDEMPOTENCY_KEY_BYTES_MAX} bytes")
     return memo_bytes
@@ -249,7 +302,7 @@ def _check(amount: int, memo: str | bytes, wait: str, key: str | None) -> bytes:
 
 def _result(sender: Sender, entry: Entry, outcome: bytes, replayed: bool) -> Payment | SmtError:
     if outcome == VOID:
-        advice = "" if entry.idempotency_key is None else ". To pay again, use a new idempotency key"
+        advice = "" if entry.idempotency_key is None else ". To pay, call `pay` again with the same idempotency key"
         return SmtError("void", f"something else has taken the payment's seq, so nothing was paid{advice}", False, _details(entry), "void")
     try:
         payment = sender.network.verify_receipt(outcome)

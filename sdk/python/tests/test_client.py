@@ -74,6 +74,21 @@ class Blocking(unittest.TestCase):
         self.connection, self.key = self.enterContext(Connection(URL)), Key.make()
         self.table, self.wallet = SharedObject(self.connection, TABLE, self.key), Wallet(self.connection, self.key, FOLDER)
 
+    def test_answers_that_are_watched_together_belong_to_one_state(self):
+        rows = self.table.ask(5, t.tuple(t.string, t.u32), ["join", 1], t.list(t.tuple(t.string, t.string)))
+        self.assertRaisesRegex(SmtError, "same object and key", rows.watch_with, get(SharedObject(self.connection, TABLE), "joint"))
+        add(self.table, "joint")
+        writer = threading.Thread(target=lambda: [add(self.table, "joint") for _ in range(49)])
+        # A change may end with the answer of a watch that is not joined.
+        with rows.watch_with(get(self.table, "joint"), get(self.table, "absent")) as joined, get(self.table, "joint").watch() as other:
+            next(other)
+            writer.start()
+            total = None
+            while total != "50":
+                [(_, listed)], total, absent = joined.next(30)
+                self.assertEqual((listed, absent), (total, None))
+        writer.join()
+
     def test_forked_processes_get_their_own_answers_and_leave_the_parent_alone(self):
         add(self.table, "forks")
         totals = get(self.table, "forks").watch()

@@ -11,7 +11,7 @@ mod sampler_client;
 use sampler_client::{Colour, Mixture, Sample, blocking::Sampler};
 use serde_json::{Value, json};
 use smt_client::blocking::{Connection, Iter, PresenceSession, Wallet, rows};
-use smt_client::{Address, ByteArray, Bytes, Event, Key, Operation, Payment, Result, Signer, Signing};
+use smt_client::{Address, ByteArray, Bytes, Event, Key, Operation, Pay, Payment, Result, Signer, Signing};
 use std::path::Path;
 use std::{fs, io, thread, time::Duration};
 
@@ -44,6 +44,7 @@ impl Step {
 struct Runner {
     client: Option<Client>,
     timeout: Option<Duration>,
+    period: Option<Duration>,
     watched: Option<Iter<i32>>,
     callers: Option<Iter<(Address, i32)>>,
     session: Option<PresenceSession<String>>,
@@ -68,7 +69,7 @@ impl Client {
             builder = builder.genesis_hex(genesis);
         }
         if options["calls"] == true {
-            builder = builder.journal(Path::new(text("folder")).join("calls"));
+            builder = builder.journal(Path::new(text("folder")));
         }
         let key = Key::import(text("secret"))?;
         let signer: Box<dyn Signer> = match text("signer") {
@@ -107,6 +108,7 @@ impl Runner {
                 self.client = Some(Client::new(&step.0[1])?);
             }
             "timeout" => self.timeout = step.0[1].as_u64().map(Duration::from_millis),
+            "period" => self.period = step.0[1].as_u64().map(Duration::from_millis),
             "close" => self.client().connection.close(),
             "watch" => self.watched = Some(self.sampler().total().watch()),
             "follow" => self.operations = Some(self.sampler().operations(step.0[1].as_u64())?),
@@ -198,6 +200,20 @@ impl Runner {
                 let program = connection.publish(&fs::read(step.text(1)).unwrap(), &*client.signer)?;
                 json!(connection.create(program, &*client.signer)?.to_string())
             }
+            "publish near" => {
+                let connection = connection.near(step.text(2).parse()?);
+                let program = connection.publish(&fs::read(step.text(1)).unwrap(), &*client.signer)?;
+                json!(connection.create(program, &*client.signer)?.to_string())
+            }
+            "hand over" => {
+                json!(connection.hand_over(step.text(1).parse()?, step.text(2).parse()?, &*client.signer)?)
+            }
+            "buy" => {
+                let amount = step.0[2].as_u64().unwrap_or(0);
+                let pay = step.0[3].as_str().map_or(Pay::new(amount), |key| Pay::once(key, amount));
+                json!(sampler.buy(step.number(1), pay)?)
+            }
+            "pay out" => json!(sampler.pay_out(step.text(1).parse()?, step.number(2))?),
             "open calls" => json!(connection.open_calls()?.len()),
             "finish calls" => {
                 let outcomes = connection.finish_calls()?.into_iter();
@@ -210,9 +226,10 @@ impl Runner {
     fn use_wallet(&self, step: &Step) -> Result<Value> {
         let (connection, client) = (self.connection(), self.client());
         let (signer, folder) = (&*client.signer, client.options["folder"].as_str().map(Path::new));
-        let wallet = || Wallet::new(&connection, signer, folder);
+        let period = self.period.unwrap_or(smt_client::send::IDEMPOTENCY_PERIOD);
+        let wallet = || Wallet::new(&connection, signer, folder).with_idempotency_period(period);
         // The terms begin at `at`.
-        let pay = |at: usize, wait| {
+        let pay = |at: usize, wait: Option<smt_client::Stage>| {
             let (payee, amount, memo) = (step.text(at).parse()?, step.number(at + 1), step.text(at + 2));
             let paid = match step.0[5].as_str() {
                 Some(key) => wallet().pay_once(key, payee, amount, memo, wait),
@@ -224,7 +241,7 @@ impl Runner {
             "faucet" => json!(wallet().faucet(step.number(1))?),
             "balance" => json!(wallet().balance()?),
             "pay" => pay(1, serde_json::from_value(step.0[4].clone()).unwrap())?,
-            "pay together" => json!(together(step.number(1), |_| pay(2, smt_client::Stage::Final))?),
+            "pay together" => json!(together(step.number(1), |_| pay(2, Some(smt_client::Stage::Final)))?),
             "open payments" => {
                 let open = wallet().open_payments()?.into_iter().map(|open| {
                     json!({
@@ -298,7 +315,8 @@ fn payment(paid: Payment) -> Value {
     json!({
         "id": paid.id, "payer": paid.payer.to_string(), "payee": paid.payee.to_string(), "amount": paid.amount,
         "memo": paid.memo_text(), "seq": paid.seq, "receipt": hex::encode(&paid.receipt), "key": paid.idempotency_key,
-        "replayed": paid.replayed, "cursor": paid.cursor,
+        "replayed": paid.replayed, "cursor": paid.cursor, "answer": paid.answer.as_ref().map(hex::encode),
+        "refusal": paid.refusal.as_ref().map(|refusal| &refusal.kind),
     })
 }
 

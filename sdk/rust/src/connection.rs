@@ -16,7 +16,7 @@ use crate::key::random;
 use crate::lane::Objects;
 use crate::signer::Checked;
 use crate::socket::Socket;
-use crate::{Digest, Error, Network, Prefix, Result, Signer, lock};
+use crate::{Address, Digest, Error, Network, Prefix, Result, Signer, lock};
 use serde_json::{Value, json};
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use std::collections::BTreeMap;
@@ -48,6 +48,8 @@ pub struct Connection {
     /// Logs in if a request needs it.
     reader: Option<Checked>,
     journal: Option<Arc<Path>>,
+    /// New objects join the family of this address.
+    pub(crate) near: Option<Address>,
 }
 
 struct Inner {
@@ -120,6 +122,13 @@ impl Connection {
     #[must_use]
     pub fn with_journal(&self, folder: &Path) -> Connection {
         Connection { journal: Some(folder.into()), ..self.clone() }
+    }
+
+    /// The same connection, but it publishes programs in the shard of `address`, and creates objects in its family. Only objects of one
+    /// family can call each other directly.
+    #[must_use]
+    pub fn near(&self, address: Address) -> Connection {
+        Connection { near: Some(address), ..self.clone() }
     }
 
     /// Like [`Builder::network`], for a caller that learns the network only after connecting. It applies to all clones.

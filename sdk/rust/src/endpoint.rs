@@ -4,7 +4,7 @@ use crate::error::unreadable;
 use crate::{Address, Result};
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
-use smt_types::{Canonical, PaymentId, ShardAddress, SignedPayment};
+use smt_types::{Canonical, PaymentId, Seq, ShardAddress, SignedPayment};
 use std::time::Duration;
 
 /// Longest time that one submission waits at a node. A node that holds a payment back is then left for the next.
@@ -29,6 +29,10 @@ pub enum Query<'a> {
     Submit(&'a SignedPayment, Progress, Duration),
     /// `smt_getReceipt`.
     Receipt(PaymentId),
+    /// `smt_getOutcome`, with the object that was paid and the longest wait.
+    Outcome(PaymentId, Address, Duration),
+    /// `smt_getPayerReceipts`, with the seq above the first one and the most receipts.
+    PayerReceipts(Address, Seq, u64),
     /// `smt_getProof`.
     Proof(Address),
     /// `smt_getSeqProof`.
@@ -40,14 +44,22 @@ pub enum Query<'a> {
 impl Query<'_> {
     /// The method and its parameters.
     pub(crate) fn request(self) -> (&'static str, Value) {
+        let wait_ms = |timeout: Duration| timeout.min(WAIT_MAX).as_millis().max(1) as u64;
         match self {
             Query::Account(address) => ("smt_getAccount", json!({ "address": address.to_string() })),
             Query::Submit(signed, wait, timeout) => {
-                let (payment, timeout_ms) =
-                    (hex::encode(signed.to_bytes()), timeout.min(WAIT_MAX).as_millis().max(1) as u64);
+                let (payment, timeout_ms) = (hex::encode(signed.to_bytes()), wait_ms(timeout));
                 ("smt_submitTransaction", json!({ "payment": payment, "wait": wait.word(), "timeout_ms": timeout_ms }))
             }
             Query::Receipt(id) => ("smt_getReceipt", json!({ "id": id.0.to_hex() })),
+            Query::Outcome(id, object, timeout) => {
+                let (id, object) = (id.0.to_hex(), object.to_string());
+                ("smt_getOutcome", json!({ "id": id, "object": object, "timeout_ms": wait_ms(timeout) }))
+            }
+            Query::PayerReceipts(address, before, limit) => {
+                let (address, before) = (address.to_string(), before.to_string());
+                ("smt_getPayerReceipts", json!({ "address": address, "before": before, "limit": limit }))
+            }
             Query::Proof(address) => ("smt_getProof", json!({ "address": address.to_string() })),
             Query::SeqProof(id) => ("smt_getSeqProof", json!({ "id": id.0.to_hex() })),
             Query::HandOvers(shard) => ("smt_getHandOvers", json!({ "shard": shard.to_string() })),

@@ -3,7 +3,7 @@
 use crate::connection::{PATIENCE, Retry};
 use crate::endpoint::{Query, list};
 use crate::error::{bad_reply, digest_field, field, hex_field, optional_field, unreadable};
-use crate::{Address, Connection, Digest, Error, Network, Payment, Result, Watch};
+use crate::{Address, Connection, Digest, Error, Network, Payment, Refusal, Result, Watch};
 use futures::{TryStreamExt as _, stream};
 use serde_json::{Value, json};
 use smt_types::PaymentId;
@@ -48,14 +48,16 @@ pub struct HistoryEntry {
     pub fee: u64,
     /// The payer's seq.
     pub seq: u64,
-    /// The payer's note.
+    /// The payer's note, or its call of an object's method.
     pub memo: Vec<u8>,
     /// The stage on the account's side.
     pub stage: String,
     /// The epoch of the account's shard that has it.
     pub epoch: Option<u64>,
-    /// Whether it returns a payment that an object has not accepted.
+    /// Whether it is an object's reply that returns money.
     pub returned: bool,
+    /// Why the object returns the money, if it has refused the payment.
+    pub refusal: Option<Refusal>,
     /// Whether it is no payment, but the fees that a fee account has collected in an epoch.
     pub collected: bool,
     /// Its position, for [`Connection::incoming`].
@@ -63,7 +65,9 @@ pub struct HistoryEntry {
 }
 
 impl Connection {
-    /// Verifies a receipt against the connection's genesis, and returns what it proves. Fails with `bad_receipt`.
+    /// Verifies a receipt of either kind against the connection's genesis, and returns what it proves. Fails with `bad_receipt`.
+    ///
+    /// The receipt of a payment to an object does not prove that the object has accepted it. That takes the receipt of the reply.
     pub async fn verify_receipt(&self, receipt: &[u8]) -> Result<Payment> {
         self.while_open(self.network()).await?.verify_receipt(receipt)
     }
@@ -86,8 +90,8 @@ impl Connection {
     /// The payments to an account, oldest first and without end. Each comes with its receipt verified.
     ///
     /// It begins after the payment with the [`cursor`](Payment::cursor) `after`, or with the oldest that the endpoint has. Store a
-    /// payment's cursor once you have handled it, and ignore ids that you have seen: a payment can come twice. Payments from objects and
-    /// collected fees have no receipt, and are left out. An endpoint cannot invent a payment, but it can hide one.
+    /// payment's cursor once you have handled it, and ignore ids that you have seen: a payment can come twice. It has the payments of keys and of
+    /// objects, but neither returned money nor collected fees. An endpoint cannot invent a payment, but it can hide one.
     ///
     /// # Errors
     /// A retryable error comes for each half minute in which no endpoint serves the stream, which then goes on where it was. Any other
@@ -154,14 +158,19 @@ impl HistoryEntry {
             stage: field(entry, "stage")?,
             epoch: optional_field(entry, "epoch")?,
             returned: entry["returned"] == true,
+            refusal: entry.get("refusal").map(refusal).transpose()?,
             collected: entry["collected"] == true,
             cursor: cursor(entry, "cursor")?,
         })
     }
 
-    fn is_incoming_with_receipt(&self) -> bool {
-        self.direction == Direction::In && !self.collected && !self.returned && !self.counterparty.raw().is_object()
+    fn is_incoming_payment(&self) -> bool {
+        self.direction == Direction::In && !self.collected && !self.returned
     }
+}
+
+fn refusal(said: &Value) -> Result<Refusal> {
+    Ok(Refusal { kind: field(said, "kind")?, text: field(said, "text")? })
 }
 
 fn cursor(reply: &Value, name: &str) -> Result<String> {
@@ -223,7 +232,7 @@ impl Inbox {
             }
             return Ok(None);
         };
-        let payment = if entry.is_incoming_with_receipt() { Some(self.verified(network, entry).await?) } else { None };
+        let payment = if entry.is_incoming_payment() { Some(self.verified(network, entry).await?) } else { None };
         self.after = entry.cursor.clone();
         self.page.entries.pop_front();
         Ok(payment)
@@ -238,12 +247,26 @@ impl Inbox {
 
     async fn verified(&self, network: &Network, entry: &HistoryEntry) -> Result<Payment> {
         let id = PaymentId(Digest::from_hex(&entry.id).ok_or_else(|| unreadable("id"))?);
-        let (method, params) = Query::Receipt(id).request();
-        let payment = network.receipt_of(id, &hex_field(&self.connection.call(method, &params).await?, "receipt")?)?;
+        let payment = if entry.counterparty.raw().is_object() {
+            self.credited(network, &entry.id).await?
+        } else {
+            let (method, params) = Query::Receipt(id).request();
+            network.receipt_of(id, &hex_field(&self.connection.call(method, &params).await?, "receipt")?)?
+        };
         if payment.payee != self.address {
             return Err(bad_reply("the endpoint has listed a payment to another account"));
         }
         Ok(Payment { cursor: Some(entry.cursor.clone()), ..payment })
+    }
+
+    /// An object's payment, as a history receipt of the payee's shard proves it.
+    async fn credited(&self, network: &Network, id: &str) -> Result<Payment> {
+        let params = json!({ "id": id, "address": self.address.to_string() });
+        let receipt = hex_field(&self.connection.call("smt_getHistoryReceipt", &params).await?, "receipt")?;
+        let (header, credit) = network.credit(&receipt)?;
+        let is_its = credit.id == id && credit.payer.raw().is_object() && !credit.is_reply();
+        let has_arrived = is_its && header.shard.contains(&self.address.raw());
+        if has_arrived { Ok(credit) } else { Err(bad_reply("the endpoint has sent the receipt of another credit")) }
     }
 }
 

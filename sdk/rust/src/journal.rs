@@ -5,13 +5,16 @@
 //! | `lock` | empty; locked while a seq is chosen and signed |
 //! | `<seq>.payment` | the signed payment in hex, and on a second line its idempotency key in hex, if it has one |
 //! | `<seq>.receipt`, `<seq>.dead` | its outcome: the verified receipt, or what a seq proof has shown in its place |
+//! | `<seq>.reply` | for a payment to an object, the verified receipt of the object's reply |
 //! | `<seq>.certified`, `<seq>.accepted` | empty; see [`Note`] |
 //! | `open/<seq>` | empty; exists until a caller has received the outcome. The call that will receive it holds a lock on it |
-//! | `keys/<hash of an idempotency key>` | the seq of its payment |
+//! | `keys/<hash of an idempotency key>` | the seq of its payment. If that is dead, the next one is in `<hash>-1`, and so on |
+//! | `searched` | what searches for idempotency keys have proven about the account's seqs |
 //! | `last` | the seq of a recent payment with an outcome: where the search for the next seq starts |
 //!
-//! The rule: **a seq is used once, and so is an idempotency key.** Only `last` is ever replaced. Creating any other file fails if the name
-//! exists, so two processes cannot both succeed even without the lock. With the lock, the second one waits and takes the next seq.
+//! The rule: **a seq is used once, and an idempotency key has one payment that is not dead.** Only `last` and `searched` are ever
+//! replaced. Creating any other file fails if the name exists, so two processes cannot both succeed even without the lock. With the lock, the
+//! second one waits and takes the next seq.
 //! A payment is sent only after its file and that of its key are durable.
 //!
 //! Paying reads only the open payments and those from `last` on, so its cost does not grow with the journal.
@@ -24,7 +27,7 @@ pub use plan::{Plan, PlanError, plan};
 use crate::lock;
 use crate::store::{Lock, Store};
 use smt_types::payment::MAX_PAYMENT_BYTES;
-use smt_types::proof::Fate;
+use smt_types::proof::{Fate, MAX_HISTORY_RECEIPT_BYTES};
 use smt_types::receipt::MAX_RECEIPT_BYTES;
 use smt_types::{Address, Canonical, NetworkId, PaymentId, Seq, SignedPayment};
 use std::collections::BTreeMap;
@@ -255,13 +258,15 @@ impl Journal {
         Ok(Some(Entry { signed, key }))
     }
 
-    /// The payment with this idempotency key.
+    /// The payment with this idempotency key, unless it is dead.
     pub fn by_key(&self, key: &str) -> Result<Option<Entry>> {
         let has_key = |entry: &Entry| entry.key.as_deref() == Some(key);
         // A payment is open until its key has a file. Read in this order, it cannot escape both.
-        let open = self.open_entries()?.into_iter().find(has_key);
-        let name = key_file(key);
-        let Some(seq) = self.read_seq(&name)? else { return Ok(open) };
+        let open = self.open_entries()?.into_iter().rfind(has_key);
+        let (name, Some(seq)) = self.key_file(key, None)? else {
+            let Some(open) = open else { return Ok(None) };
+            return Ok((self.state(open.seq())? != State::Dead).then_some(open));
+        };
         let entry = self.entry(seq)?.filter(has_key);
         entry.map(Some).ok_or_else(|| self.damaged(&name, format!("seq {seq} has no payment with this key")))
     }
@@ -269,6 +274,16 @@ impl Journal {
     /// The receipt at `seq`. It was verified before it was written.
     pub fn receipt(&self, seq: Seq) -> Result<Option<Vec<u8>>> {
         self.read(&file(seq, "receipt"), MAX_RECEIPT_BYTES)
+    }
+
+    /// The receipt of the object's reply to the payment at `seq`.
+    pub(crate) fn reply(&self, seq: Seq) -> Result<Option<Vec<u8>>> {
+        self.read(&file(seq, "reply"), MAX_HISTORY_RECEIPT_BYTES)
+    }
+
+    /// Stores a receipt that is verified to be that of the object's reply to the payment at `seq`.
+    pub(crate) fn replied(&self, seq: Seq, receipt: &[u8]) -> Result<()> {
+        self.create(&file(seq, "reply"), receipt).map(drop)
     }
 
     /// What took `seq`, if its payment is dead.
@@ -309,7 +324,8 @@ impl Journal {
     /// Completes the recording of a payment, which a crash may have interrupted. After `Ok` it may be sent.
     pub(crate) fn secure(&self, entry: &Entry) -> Result<()> {
         self.on(&file(entry.seq(), "payment"), Store::sync)?;
-        let Some(name) = entry.key.as_deref().map(key_file) else { return Ok(()) };
+        let Some(key) = &entry.key else { return Ok(()) };
+        let (name, _) = self.key_file(key, Some(entry.seq()))?;
         if !self.create(&name, entry.seq().to_string().as_bytes())? && self.read_seq(&name)? != Some(entry.seq()) {
             return Err(self.damaged(&name, "two payments have its key, so the file system's locks do not work"));
         }
@@ -331,6 +347,32 @@ impl Journal {
     pub(crate) fn bury(&self, seq: Seq, fate: Fate) -> Result<()> {
         self.create(&file(seq, "dead"), &fate.to_bytes())?;
         self.advance(seq)
+    }
+
+    /// What searches have stored, if it is readable and has at most `max` bytes.
+    pub(crate) fn searched(&self, max: usize) -> Option<Vec<u8>> {
+        self.read("searched", max).ok()?
+    }
+
+    pub(crate) fn keep_searched(&self, bytes: &[u8]) -> Result<()> {
+        self.on("searched", |store, name| store.replace(name, bytes))
+    }
+
+    /// An empty journal of the same account, in memory.
+    pub(crate) fn scratch(&self) -> Journal {
+        Journal::within(&Store::in_memory(), self.network, self.payer)
+    }
+
+    /// The first file of an idempotency key that is absent, has the seq `own`, or has a payment that is not dead. Returns it with its seq.
+    fn key_file(&self, key: &str, own: Option<Seq>) -> Result<(String, Option<Seq>)> {
+        let (mut name, mut dead) = (key_file(key), 0u64);
+        loop {
+            match self.read_seq(&name)? {
+                Some(seq) if Some(seq) != own && self.state(seq)? == State::Dead => dead += 1,
+                seq => return Ok((name, seq)),
+            }
+            name = format!("{}-{dead}", key_file(key));
+        }
     }
 
     /// Raises `last`. If a slower process lowers it again, [`Journal::recent`] only has further to search.
@@ -381,6 +423,10 @@ impl Journal {
 }
 
 impl LockedJournal {
+    pub(crate) fn journal(&self) -> Journal {
+        self.journal.clone()
+    }
+
     /// Assigns a seq to a payment, stores it, and claims it if it is new. After `Ok` it survives a power cut. Returns the entry on disk,
     /// which may be older.
     ///

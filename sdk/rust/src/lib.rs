@@ -52,14 +52,14 @@ pub use error::{Error, Result};
 pub use history::{Direction, HistoryEntry};
 pub use key::{Address, Key, Prefix};
 pub use network::Network;
-pub use object::{Answer, Call, SharedObject};
+pub use object::{Answer, Call, Pay, SharedObject};
 pub use operation::{Emitted, Event, Operation, Origin, Sent};
 pub use page::{Page, PageRange, rows};
-pub use payment::Payment;
+pub use payment::{Payment, Refusal};
 pub use presence::{Presence, PresenceSession};
 pub use signer::{CloneSigner, Signer, Signing};
-pub use smt_types::Digest;
 pub use smt_types::registry::program_hash;
+pub use smt_types::{Currency, Digest};
 pub use wallet::{OpenPayment, Stage, Wallet};
 pub use watch::Watch;
 

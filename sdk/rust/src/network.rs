@@ -14,8 +14,9 @@ use smt_types::genesis::{GenesisError, MAX_GENESIS_BYTES};
 use smt_types::header::{HeaderError, HeaderSignature};
 use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::proof::{
-    AccountProof, AccountProofError, Fate, MAX_ACCOUNT_PROOF_BYTES, MAX_OBJECT_PROOF_BYTES, MAX_SEQ_PROOF_BYTES,
-    ObjectProof, SeqProof, SlotProofError,
+    AccountProof, AccountProofError, Fate, HistoryReceipt, HistoryReceiptError, MAX_ACCOUNT_PROOF_BYTES,
+    MAX_HISTORY_RECEIPT_BYTES, MAX_OBJECT_PROOF_BYTES, MAX_SEQ_PROOF_BYTES, ObjectProof, Record, SeqProof,
+    SlotProofError,
 };
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES, ReceiptError};
 use smt_types::seat::{MAX_HAND_OVER_BYTES, MAX_HAND_OVERS};
@@ -58,6 +59,9 @@ pub enum ProofError {
     /// The receipt is invalid.
     #[error("the receipt is invalid: {0}")]
     Receipt(#[from] ReceiptError),
+    /// The history receipt is invalid.
+    #[error("the receipt is invalid: {0}")]
+    History(#[from] HistoryReceiptError),
     /// The committee has not signed the snapshot header.
     #[error("the committee has not signed the state: {0}")]
     Header(#[from] HeaderError),
@@ -83,6 +87,8 @@ impl From<Error> for ProofError {
 pub struct NextSeq {
     /// The seq.
     pub seq: Seq,
+    /// The state's epoch.
+    pub epoch: Epoch,
     /// The state's time, microseconds since 1970.
     pub time_us: u64,
 }
@@ -145,6 +151,11 @@ impl Network {
         self.genesis.limits.fee().0
     }
 
+    /// The name and decimals of its money, if the genesis has them. Amounts in this library are always base units.
+    pub fn currency(&self) -> Option<smt_types::Currency> {
+        self.genesis.currency
+    }
+
     /// Whether it is safe to sign for it without knowing its hash. The number counts as well as the purpose: a development genesis with
     /// the number of a network of value would make its users sign payments that are valid there.
     pub fn is_development(&self) -> bool {
@@ -156,15 +167,52 @@ impl Network {
         &self.genesis
     }
 
-    /// Verifies a receipt offline, and returns what it proves. Fails with `bad_receipt`.
+    /// Verifies a payment's receipt, or the history receipt of a credit, offline. Returns what it proves, or fails with `bad_receipt`.
     pub fn verify_receipt(&self, receipt: &[u8]) -> Result<Payment> {
-        let (_, shown) = self.verify(receipt).map_err(|error| Error::new("bad_receipt", error.to_string()))?;
+        let bad = |why: String| Error::new("bad_receipt", why);
+        if HistoryReceipt::is_one(receipt) {
+            return self.credit(receipt).map(|(_, credit)| credit).map_err(|error| bad(error.message));
+        }
+        let (_, shown) = self.verify(receipt).map_err(|error| bad(error.to_string()))?;
         Ok(Payment::new(self.prefix(), &shown, receipt.to_vec()))
+    }
+
+    /// Verifies a history receipt, and returns it with the record that it proves.
+    pub fn verify_record(&self, receipt: &[u8]) -> Result<(HistoryReceipt, Record), ProofError> {
+        let receipt = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)?;
+        let record = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?.clone();
+        if !receipt.hand_overs.is_empty() {
+            self.learn(&mut self.succession(receipt.header.shard)?, &receipt.hand_overs);
+        }
+        Ok((receipt, record))
+    }
+
+    /// Verifies what an endpoint has sent as the history receipt of a credit. Returns the credit with the signed header.
+    pub(crate) fn credit(&self, bytes: &[u8]) -> Result<(SnapshotHeader, Payment)> {
+        let (receipt, record) = self.verify_record(bytes).map_err(|error| bad_reply(error.to_string()))?;
+        let Record::Credit(credit) = record else {
+            return Err(bad_reply("the receipt proves an operation, not a payment"));
+        };
+        let credit = Payment::of_credit(self.prefix(), &credit, receipt.proof.slot.epoch, bytes.to_vec());
+        Ok((receipt.header, credit))
+    }
+
+    /// Verifies what an endpoint has sent as the receipt of an object's reply to payment `id`.
+    pub(crate) fn reply_to(&self, id: PaymentId, object: crate::Address, receipt: &[u8]) -> Result<Payment> {
+        let (header, reply) = self.credit(receipt)?;
+        let is_its = reply.id == id.reply().0.to_hex() && reply.payer == object && reply.is_reply();
+        if !is_its || !header.shard.contains(&object.raw()) {
+            return Err(bad_reply("the endpoint has sent another receipt than that of the object's reply"));
+        }
+        // A forged refusal would make the user pay again, so the keys of a closed committee do not count.
+        let open = self.succession(header.shard).and_then(|succession| check_open(&succession, &header));
+        open.map(|()| reply).map_err(|error| bad_reply(error.to_string()))
     }
 
     /// Verifies what an endpoint has sent as the receipt of payment `id`.
     pub(crate) fn receipt_of(&self, id: PaymentId, receipt: &[u8]) -> Result<Payment> {
-        let payment = self.verify_receipt(receipt).map_err(|error| bad_reply(error.message))?;
+        let (_, shown) = self.verify(receipt).map_err(|error| bad_reply(error.to_string()))?;
+        let payment = Payment::new(self.prefix(), &shown, receipt.to_vec());
         let is_its = payment.id == id.0.to_hex();
         if is_its { Ok(payment) } else { Err(bad_reply("the endpoint has sent the receipt of another payment")) }
     }
@@ -189,7 +237,7 @@ impl Network {
         let header = self.certified(endpoint, address, reply).await?;
         let proof: AccountProof = decode(&reply["proof"], "proof", MAX_ACCOUNT_PROOF_BYTES)?;
         let account = proof.verify(&header, address).map_err(Box::new)?.account();
-        Ok(NextSeq { seq: account.unwrap_or_default().next_seq, time_us: header.dense.time_us })
+        Ok(NextSeq { seq: account.unwrap_or_default().next_seq, epoch: header.epoch, time_us: header.dense.time_us })
     }
 
     /// What took a slot, from a reply of `smt_getSeqProof`.
@@ -229,9 +277,7 @@ impl Network {
             let shown = shown.map(|bytes| decode(bytes, "hand_overs", MAX_HAND_OVER_BYTES));
             self.learn(&mut succession, &shown.collect::<Result<Vec<_>>>()?);
         }
-        if let Some(closing) = succession.hand_over_after(header.epoch).filter(|closing| closing.header != header) {
-            return Err(ProofError::Closed(closing.header.epoch));
-        }
+        check_open(&succession, &header)?;
         let signatures = list(reply, "signatures", MAX_REPLICAS)?.iter().map(signature).collect::<Result<Vec<_>>>()?;
         header.check_quorum(&signatures, succession.at(header.epoch), &RealChecker)?;
         Ok(header)
@@ -275,6 +321,12 @@ impl fmt::Debug for Network {
     fn fmt(&self, to: &mut fmt::Formatter) -> fmt::Result {
         to.debug_struct("Network").field("number", &self.number()).field("hash", &self.hash).finish_non_exhaustive()
     }
+}
+
+/// Refuses a header of a committee that has closed, unless it is the closing one.
+fn check_open(succession: &Succession, header: &SnapshotHeader) -> Result<(), ProofError> {
+    let closing = succession.hand_over_after(header.epoch).filter(|closing| closing.header != *header);
+    closing.map_or(Ok(()), |closing| Err(ProofError::Closed(closing.header.epoch)))
 }
 
 fn check_hash(found: Digest, wanted: Option<Digest>) -> Result<()> {

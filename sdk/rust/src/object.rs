@@ -8,9 +8,10 @@ use crate::lane::Shared;
 use crate::operation::read_answer;
 use crate::signer::Checked;
 use crate::watch::{Topic, follow};
-use crate::{Address, Connection, Data, Error, Event, Operation, Outcome, Result, Signer, Watch};
+use crate::{Address, Connection, Data, Error, Event, Operation, Outcome, Result, Signer, Wallet, Watch};
 use futures::{StreamExt as _, future, stream};
 use serde_json::{Value, json};
+use smt_types::payment::{MAX_SENT_BYTES, call_memo};
 use std::marker::PhantomData;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -22,6 +23,32 @@ const BEHIND_MAX: u32 = 2;
 
 /// A call of a method that may change an object. Nothing is signed until you await it. It borrows nothing, so you can spawn it.
 pub type Call<T> = Pin<Box<dyn Future<Output = Result<T>> + Send>>;
+
+/// The money that goes with a call of a payable method.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Pay {
+    amount: u64,
+    idempotency_key: Option<String>,
+    idempotency_period: Duration,
+}
+
+impl Pay {
+    /// So many base units, beside the fee. With 0 the call is an ordinary operation.
+    pub fn new(amount: u64) -> Pay {
+        Pay { amount, idempotency_key: None, idempotency_period: crate::send::IDEMPOTENCY_PERIOD }
+    }
+
+    /// The same under an idempotency key, as in [`Wallet::pay_once`]. The amount must be above 0.
+    pub fn once(idempotency_key: &str, amount: u64) -> Pay {
+        Pay { idempotency_key: Some(idempotency_key.to_owned()), ..Pay::new(amount) }
+    }
+
+    /// See [`Wallet::with_idempotency_period`].
+    #[must_use]
+    pub fn with_idempotency_period(self, idempotency_period: Duration) -> Pay {
+        Pay { idempotency_period, ..self }
+    }
+}
 
 /// An object, with its methods by id. Generated clients stand on this.
 #[derive(Clone)]
@@ -62,8 +89,10 @@ impl SharedObject {
 
     /// Prepares a call of a method that only reads.
     pub fn ask<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Answer<T> {
-        let arguments = data::arguments(arguments, self.address.prefix());
-        Answer { of: self.clone(), method, arguments, returns: PhantomData }
+        let getters = data::arguments(arguments, self.address.prefix())
+            .and_then(|arguments| check_length(&arguments).map(<[u8]>::to_vec))
+            .map(|arguments| vec![Getter { method, arguments, pairs: 0 }]);
+        Answer { of: self.clone(), getters, returns: PhantomData }
     }
 
     /// Calls a method that may change the object. It is signed once, so it takes effect at most once, even if you drop the future.
@@ -77,6 +106,27 @@ impl SharedObject {
         let (object, prefix) = (self.clone(), self.address.prefix());
         let arguments = data::arguments(arguments, prefix);
         Box::pin(async move { decode(&object.operate(method, &arguments?).await?.answer, prefix) })
+    }
+
+    /// Calls a payable method with the signer's money, and returns the verified answer. The payment is stored in the connection's
+    /// [journal](crate::Builder::journal), or else in that of `smt-node wallet`.
+    ///
+    /// # Errors
+    /// Those of [`Wallet::pay`]. After a refusal the amount is on its way back. After `outcome_unknown`, repeat the call.
+    pub fn change_paying<T: Data>(&self, method: u32, arguments: &[&dyn Data], pay: Pay) -> Call<T> {
+        if pay == Pay::new(0) {
+            return self.change(method, arguments);
+        }
+        let (object, prefix) = (self.clone(), self.address.prefix());
+        let arguments = data::arguments(arguments, prefix);
+        Box::pin(async move {
+            let text = || format!("the arguments of a call with money have at most {MAX_SENT_BYTES} bytes");
+            let memo = call_memo(method, &arguments?).ok_or_else(|| Error::new("invalid_value", text()))?;
+            let wallet = Wallet::new(&object.connection, object.signer()?.unchecked(), object.connection.journal());
+            let wallet = wallet.with_idempotency_period(pay.idempotency_period);
+            let paid = wallet.send(pay.idempotency_key.as_deref(), object.address, pay.amount, &memo, None).await?;
+            decode(&paid.answer.unwrap_or_default(), prefix)
+        })
     }
 
     /// Like [`change`](Self::change), with arguments and answer in CBOR.
@@ -165,10 +215,20 @@ fn typed_events<T: Data>(operation: &Operation, object: Address, name: &str) -> 
 #[must_use = "only `get`, `confirmed` and `watch` ask the object"]
 pub struct Answer<T> {
     of: SharedObject,
-    method: u32,
-    arguments: Result<Vec<u8>>,
+    /// At least one.
+    getters: Result<Vec<Getter>>,
     returns: PhantomData<T>,
 }
+
+struct Getter {
+    method: u32,
+    arguments: Vec<u8>,
+    /// How many of the pairs that [`Answer::and`] makes begin with this getter.
+    pairs: usize,
+}
+
+/// Begins an array of two items in CBOR.
+const PAIR: u8 = 0x82;
 
 impl<T: Data> Answer<T> {
     /// The answer. It is never older than one that this connection has seen.
@@ -181,16 +241,33 @@ impl<T: Data> Answer<T> {
         self.read(true).await
     }
 
+    /// Both answers as a pair, which always belongs to one state of the object. If either getter fails, the pair does.
+    ///
+    /// They must have the same object and the same signer, or reading gives `invalid_value`.
+    pub fn and<U: Data>(self, other: Answer<U>) -> Answer<(T, U)> {
+        let reader = |of: &SharedObject| (of.address, of.connection.reader().map(Checked::public));
+        let getters = self.getters.and_then(|mut getters| {
+            if reader(&self.of) != reader(&other.of) {
+                return Err(Error::new(
+                    "invalid_value",
+                    "answers are joined only if they have the same object and signer",
+                ));
+            }
+            getters[0].pairs += 1;
+            getters.extend(other.getters?);
+            Ok(getters)
+        });
+        Answer { of: self.of, getters, returns: PhantomData }
+    }
+
     /// The answer now and whenever it changes. It goes on after an error of the program and after a retryable one, and ends after others.
     pub fn watch(self) -> Watch<T> {
-        let Answer { of, method, arguments, .. } = self;
-        let arguments = match arguments.and_then(|arguments| check_length(&arguments).map(hex::encode)) {
-            Ok(arguments) => arguments,
+        let (of, getters) = match self.getters {
+            Ok(getters) => (self.of, getters),
             Err(error) => return Watch::new(stream::iter([Err(error)])),
         };
         let (prefix, mut last) = (of.address.prefix(), None);
-        let answers =
-            follow(of.connection.clone(), Answers { of, method, arguments, needs_login: false }).map(Result::flatten);
+        let answers = follow(of.connection.clone(), Answers { of, getters, needs_login: false }).map(Result::flatten);
         // Each new subscription begins with the current answer, which may be known already.
         let changes = answers.filter(move |answer| {
             let now = answer.clone().map_err(|error| error.to_string());
@@ -200,7 +277,17 @@ impl<T: Data> Answer<T> {
     }
 
     async fn read(self, confirmed: bool) -> Result<T> {
-        decode(&self.of.read(self.method, &self.arguments?, confirmed).await?, self.of.address.prefix())
+        let (getters, connection) = (self.getters.as_ref().map_err(Error::clone)?, self.of.connection.clone());
+        let deadline = connection.deadline(PATIENCE);
+        if getters.len() == 1 || confirmed {
+            let answer = self.of.read(getters[0].method, &getters[0].arguments, confirmed).await?;
+            if getters.len() == 1 {
+                return decode(&answer, self.of.address.prefix());
+            }
+        }
+        // A watch begins with a state that is not older than any that the connection has seen.
+        let mut watch = self.watch();
+        connection.within(deadline, async { watch.next().await.expect("a watch ends only after an error") }).await
     }
 }
 
@@ -212,8 +299,10 @@ struct Operations {
 impl Topic for Operations {
     type Item = Operation;
 
-    fn start(&self) -> (Value, u64) {
-        (json!({ "topic": "object", "address": self.of.address.to_string(), "from": self.next.to_string() }), self.next)
+    fn start(&self) -> (Vec<Value>, u64) {
+        let params =
+            json!({ "topic": "object", "address": self.of.address.to_string(), "from": self.next.to_string() });
+        (vec![params], self.next)
     }
 
     fn read(&mut self, ordinal: u64, event: &Value) -> Result<Operation> {
@@ -229,23 +318,30 @@ impl Topic for Operations {
 
 struct Answers {
     of: SharedObject,
-    method: u32,
-    arguments: String,
+    getters: Vec<Getter>,
     needs_login: bool,
 }
 
 impl Topic for Answers {
     type Item = Result<Vec<u8>>;
 
-    fn start(&self) -> (Value, u64) {
-        let Answers { of, method, arguments, .. } = self;
-        let params = json!({ "topic": "answer", "address": of.address.to_string(), "method": method, "arguments": arguments, "patches": true });
-        (params, of.shared.newest())
+    fn start(&self) -> (Vec<Value>, u64) {
+        let params = |Getter { method, arguments, .. }: &Getter| {
+            let (address, arguments) = (self.of.address.to_string(), hex::encode(arguments));
+            json!({ "topic": "answer", "address": address, "method": method, "arguments": arguments, "patches": true })
+        };
+        (self.getters.iter().map(params).collect(), self.of.shared.newest())
     }
 
     fn read(&mut self, ordinal: u64, event: &Value) -> Result<Self::Item> {
         let can_log_in = !self.needs_login && self.of.connection.reader().is_some();
-        match read_answer(event).inspect(|_| self.of.shared.saw(ordinal))? {
+        let mut answers = Vec::new();
+        for (index, getter) in self.getters.iter().enumerate() {
+            let part = if self.getters.len() > 1 { &event["parts"][index] } else { event };
+            answers.push(read_answer(part)?.map(|answer| [vec![PAIR; getter.pairs], answer].concat()));
+        }
+        self.of.shared.saw(ordinal);
+        match answers.into_iter().collect::<Result<Vec<_>>>().map(|answers| answers.concat()) {
             Err(error) if can_log_in && error.is(&["login_required"]) => {
                 self.needs_login = true;
                 Err(Error { retryable: true, ..error })
@@ -260,6 +356,6 @@ impl Topic for Answers {
 
     async fn doubt(&mut self) {
         // If this fails, the watch stays behind and comes here again.
-        drop(self.of.read_once(self.method, &self.arguments, true).await);
+        drop(self.of.read_once(self.getters[0].method, &hex::encode(&self.getters[0].arguments), true).await);
     }
 }

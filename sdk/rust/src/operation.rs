@@ -42,10 +42,15 @@ pub struct Operation {
 pub enum Origin {
     /// A caller has signed it.
     Signed,
-    /// A payment to the object.
+    /// A payment that names no method.
     Payment,
-    /// A message from an object.
+    /// A call that an object has sent, or that a key has sent with money.
     Message,
+    /// The reply to one of the object's own messages.
+    Reply,
+    /// An operation of another object has called this one, or has created it. The record has this object's events, but neither arguments
+    /// nor an answer.
+    Call,
     /// The object has scheduled it.
     Schedule,
 }
@@ -86,10 +91,12 @@ pub struct Sent {
     pub from: Address,
     /// The payee, or the object that gets the message.
     pub to: Address,
-    /// 0 for a message.
+    /// The money that goes with it.
     pub amount: u64,
     /// The method that a message calls.
     pub method: Option<u32>,
+    /// Whether it replies to a payment or message that the object has received.
+    pub reply: bool,
 }
 
 impl Operation {
@@ -134,5 +141,6 @@ fn read_sent(sent: &Value) -> Result<Sent> {
         to: field(sent, "to")?,
         amount: field(sent, "amount")?,
         method: optional_field(sent, "method")?,
+        reply: sent["reply"] == true,
     })
 }

@@ -1,9 +1,12 @@
 //! A payment as its receipt proves it.
 
-use crate::{Address, Prefix};
+use crate::{Address, Error, Prefix};
+use smt_types::Epoch;
+use smt_types::credit::{Content, Credit};
 use smt_types::receipt::FinalPayment;
 
-/// A final payment. Its fields come from a receipt that was verified against the genesis, except for the last three.
+/// A final payment of a key or an object, or an object's reply to one. Its fields come from receipts that were verified against the
+/// genesis, except for the last three.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Payment {
@@ -15,7 +18,7 @@ pub struct Payment {
     pub payee: Address,
     /// Base units, without the fee.
     pub amount: u64,
-    /// The payer's note, at most 64 bytes.
+    /// The payer's note of at most 64 bytes, or its call of an object's method.
     pub memo: Vec<u8>,
     /// Its number among the payer's payments.
     pub seq: u64,
@@ -23,12 +26,33 @@ pub struct Payment {
     pub epoch: u64,
     /// Proves all of the above, also to `smt-node receipt verify`.
     pub receipt: Vec<u8>,
+    /// The object's answer in CBOR, if this is a payment that an object is known to have accepted, or the reply to one.
+    pub answer: Option<Vec<u8>>,
+    /// Why the object returns the amount, if this is a reply that refuses a payment.
+    pub refusal: Option<Refusal>,
+    /// The receipt of the object's reply, if the wallet has waited for it. It proves `answer`.
+    pub reply_receipt: Option<Vec<u8>>,
     /// The key under which this wallet has signed it.
     pub idempotency_key: Option<String>,
-    /// Whether an earlier call has signed it, so that this one has paid nothing more.
+    /// Whether an earlier call has signed it, perhaps on another device, so that this one has paid nothing more.
     pub replayed: bool,
     /// For an incoming payment: where to continue after it.
     pub cursor: Option<String>,
+}
+
+/// Why an object has not accepted a payment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Refusal {
+    /// The program's word, or one of the network's, such as `not_payable`.
+    pub kind: String,
+    /// For people. The program has written it, so escape it before you print it.
+    pub text: String,
+}
+
+impl From<Refusal> for Error {
+    fn from(Refusal { kind, text }: Refusal) -> Error {
+        Error { refused: true, ..Error::new(&kind, text) }
+    }
 }
 
 impl Payment {
@@ -43,10 +67,37 @@ impl Payment {
             seq: payment.seq.0,
             epoch: shown.epoch().0,
             receipt,
+            answer: None,
+            refusal: None,
+            reply_receipt: None,
             idempotency_key: None,
             replayed: false,
             cursor: None,
         }
+    }
+
+    pub(crate) fn of_credit(prefix: Prefix, credit: &Credit, epoch: Epoch, receipt: Vec<u8>) -> Payment {
+        Payment {
+            id: credit.payment.0.to_hex(),
+            payer: Address::new(prefix, credit.payer),
+            payee: Address::new(prefix, credit.payee),
+            amount: credit.amount.0,
+            memo: if let Content::Memo(memo) = &credit.content { memo.to_vec() } else { Vec::new() },
+            seq: credit.seq.0,
+            epoch: epoch.0,
+            receipt,
+            answer: credit.outcome().and_then(Result::ok).map(<[u8]>::to_vec),
+            refusal: credit.outcome().and_then(Result::err).map(|(kind, text)| Refusal { kind, text }),
+            reply_receipt: None,
+            idempotency_key: None,
+            replayed: false,
+            cursor: None,
+        }
+    }
+
+    /// Whether a receipt that shows these fields is that of an object's reply.
+    pub(crate) fn is_reply(&self) -> bool {
+        self.answer.is_some() || self.refusal.is_some()
     }
 
     /// The memo, if it is UTF-8. The payer has written it, so escape it before you print it.

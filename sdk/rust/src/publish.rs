@@ -9,10 +9,15 @@ use smt_types::registry::{MAX_MODULE_BYTES, PART_BYTES, RegistryMethod, program_
 use tokio::time::Instant;
 
 impl Connection {
-    /// The address of the registry in the endpoint's shard. It is checked, so that no endpoint can get calls of another object signed.
+    /// The address of the registry in the endpoint's shard, or in the one that [`near`](Self::near) has chosen. It is checked, so that no
+    /// endpoint can get calls of another object signed.
     pub async fn registry(&self) -> Result<Address> {
         let start = Instant::now();
         let network = self.network().await?;
+        if let Some(near) = self.near {
+            let shard = near.within(network.prefix())?.shard(network.genesis().level);
+            return Ok(Address::new(network.prefix(), registry_of(shard)));
+        }
         let read = |info: serde_json::Value| {
             let claimed = field::<Address>(&info, "registry")?.raw();
             if claimed != registry_of(claimed.shard(network.genesis().level)) {
@@ -23,7 +28,7 @@ impl Connection {
         self.since(start).fetch("smt_nodeInfo", &json!({}), read).await
     }
 
-    /// Publishes a WebAssembly module in the endpoint's shard, unless it is there already, and returns the hash that names the program. Takes
+    /// Publishes a WebAssembly module at the [registry](Self::registry), unless it is there already, and returns the hash that names the program. Takes
     /// one call for each 64,000 bytes, and one more. You can repeat it after any error.
     ///
     /// # Errors
@@ -54,7 +59,7 @@ impl Connection {
         Ok(program)
     }
 
-    /// Creates an object of a program that is published in the endpoint's shard. The signer owns it. Its address is the endpoint's word.
+    /// Creates an object of a program that is published at the [registry](Self::registry). The signer owns it. Its address is the endpoint's word.
     ///
     /// # Errors
     /// `unknown_program`; `no_quota` or `too_few_units` if the signer has to buy storage first; those of
@@ -67,9 +72,22 @@ impl Connection {
     pub async fn create_with(&self, program: Digest, signer: &dyn Signer, init: &[&dyn Data]) -> Result<Address> {
         let registry = Registry::of(self, None, signer).await?;
         let (name, encoded) = (Bytes(program.0.to_vec()), Bytes(arguments(init, registry.address.prefix())?));
-        let values: &[&dyn Data] = if init.is_empty() { &[&name] } else { &[&name, &encoded] };
+        let values: &[&dyn Data] = match &self.near {
+            Some(near) => &[&name, &encoded, near],
+            None => &[&name, &encoded],
+        };
         let answer = registry.call(RegistryMethod::Create, values).await?;
         decode(&answer, registry.address.prefix())
+    }
+
+    /// Makes `owner` the owner of an object that the signer owns. Only the new owner can undo that.
+    ///
+    /// # Errors
+    /// `not_owner`; `other_family` if the new owner is an object of another family; those of [`change`](crate::SharedObject::change).
+    pub async fn hand_over(&self, object: Address, owner: Address, signer: &dyn Signer) -> Result<()> {
+        let connection = self.near(object);
+        let registry = Registry::of(&connection, None, signer).await?;
+        registry.call(RegistryMethod::HandOver, &[&object, &owner]).await.map(drop)
     }
 }
 

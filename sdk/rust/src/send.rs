@@ -5,8 +5,11 @@
 //! 1. A request with an idempotency key continues the payment that has this key. One without continues an equal payment without a key,
 //!    if no caller has received its outcome and no other call is sending it: the wallet may have crashed.
 //! 2. Otherwise, under the account's lock: send earlier payments again, in seq order, until each is paid or dead.
-//! 3. Sign the new payment and [record](LockedJournal::record) it before it leaves the process. Then release the lock.
-//! 4. Send the payment as often as needed until the deadline. Only a receipt verified against the genesis makes it paid.
+//! 3. If the request has a key, search the account's earlier seqs for it, and continue the payment that another device has made. A dead
+//!    payment does not use up its key, so the request starts over: the key may be paid at another seq.
+//! 4. Sign the new payment and [record](LockedJournal::record) it before it leaves the process. Then release the lock.
+//! 5. Send the payment as often as needed until the deadline. Only a receipt verified against the genesis makes it paid.
+//! 6. If the payee is an object and the caller wants a stage after `final`, wait for the object's reply and verify its receipt too.
 //!
 //! **Trust.** A lying endpoint could claim that a payment is void, or that its seq went to another one, so that the user pays again. It
 //! could also name a next seq that is too high, so that a signed payment stays behind and can be used later. So both count only if the
@@ -14,9 +17,13 @@
 
 mod delivery;
 mod outcome;
+mod reply;
+mod search;
 
 pub use crate::endpoint::Progress;
 pub use outcome::{Patience, Request, SendError, Sent, Waits};
+pub use reply::await_reply;
+pub use search::IDEMPOTENCY_PERIOD;
 
 use crate::endpoint::{Endpoint, Query};
 use crate::error::field;
@@ -26,7 +33,7 @@ use crate::signer::Checked;
 use crate::{Error, Network, Signer};
 use outcome::Backoff;
 use smt_types::payment::FormError;
-use smt_types::{Address, Amount, Bounded, Payment, PaymentId, Seq, SignedPayment};
+use smt_types::{Address, Amount, Bounded, Payment, PaymentId, Seq, SignedPayment, Slot};
 use std::collections::BTreeMap;
 
 /// Most payments by which an endpoint's balance is corrected. It bounds the work that an endpoint can cause.
@@ -36,7 +43,7 @@ type Result<T> = std::result::Result<T, SendError>;
 
 /// One call's work on an account's payments.
 ///
-/// Once the caller has received an outcome, which is a [`Sent`] or [`SendError::Dead`], it must call [`Journal::reported`].
+/// Once the caller has received an outcome, which is a [`Sent`] or a [settled](SendError::settled) error, it must call [`Journal::reported`].
 pub struct Sender<'a> {
     /// Where to send payments.
     pub endpoint: &'a dyn Endpoint,
@@ -59,6 +66,18 @@ impl Sender<'_> {
     pub async fn send(&self, signer: &dyn Signer, request: &Request, patience: Patience) -> Result<Sent> {
         let signer = Checked::new(signer);
         request.check(&signer.public().map_err(SendError::Signer)?.address())?;
+        loop {
+            match self.send_once(&signer, request, patience).await {
+                Err(SendError::Dead { seq, .. }) if request.idempotency_key.is_some() && request.seq.is_none() => {
+                    self.journal.reported(seq)?;
+                }
+                sent => return sent,
+            }
+        }
+    }
+
+    /// Continues or signs one payment for a request.
+    async fn send_once(&self, signer: &Checked, request: &Request, patience: Patience) -> Result<Sent> {
         // A repeated request does not wait for the lock, which a new payment may hold until its deadline.
         if let Some(entry) = self.keyed(request)? {
             return self.resume(&entry, patience).await;
@@ -68,7 +87,7 @@ impl Sender<'_> {
             let Some(entry) =
                 self.keyed(request)?.map_or_else(|| earlier(&self.journal, request), |own| Ok(Some(own)))?
             else {
-                return self.pay(lock, &signer, request, patience).await;
+                return self.pay(lock, signer, request, patience).await;
             };
             drop(lock);
             if entry.key.is_some() || !self.journal.note(entry.seq())?.is_accepted {
@@ -90,7 +109,7 @@ impl Sender<'_> {
     }
 
     /// Sends the open payments, and returns them with their outcomes, in seq order. One without an idempotency key is left out while
-    /// another call is sending it.
+    /// another call is sending it. The outcome of a payment to an object includes the object's reply.
     pub async fn finish(&self, patience: Patience) -> Result<Vec<(Entry, Result<Sent>)>> {
         let mut claimed = Vec::new();
         for entry in self.journal.open_entries()? {
@@ -100,7 +119,8 @@ impl Sender<'_> {
         }
         // Together, so that one whose outcome no node knows does not take the others' time.
         let finished = claimed.into_iter().map(|entry| async move {
-            let sent = self.push(&entry, patience).await.map_err(|error| error.concerning(&entry));
+            let wait = if entry.signed.payment.payee.is_object() { Progress::Credited } else { patience.wait };
+            let sent = self.push(&entry, Patience { wait, ..patience }).await.map_err(|error| error.concerning(&entry));
             (entry, sent.map(|sent| Sent { resumed: true, ..sent }))
         });
         Ok(futures::future::join_all(finished).await)
@@ -110,11 +130,33 @@ impl Sender<'_> {
     fn keyed(&self, request: &Request) -> Result<Option<Entry>> {
         let Some(key) = &request.idempotency_key else { return Ok(None) };
         match self.journal.by_key(key)? {
-            Some(entry) if !request.is_for(&entry) || request.seq.is_some_and(|seq| seq != entry.seq()) => {
-                Err(SendError::Mismatch { seq: entry.seq(), id: entry.id() })
+            Some(entry) => request.accept(entry).map(Some),
+            None => {
+                // What is still open under this key is dead, and the request replaces it.
+                let open = self.journal.open_entries()?;
+                for entry in open.iter().filter(|entry| entry.key.as_ref() == Some(key)) {
+                    if self.journal.state(entry.seq())? == State::Dead {
+                        self.journal.reported(entry.seq())?;
+                    }
+                }
+                Ok(None)
             }
-            entry => Ok(entry),
         }
+    }
+
+    /// Continues a payment that another device has made, and records it with its verified receipt.
+    async fn adopt(&self, lock: LockedJournal, entry: Entry, receipt: &[u8], patience: Patience) -> Result<Sent> {
+        // If this journal has lost that seq to the payment, it has no place for it. A later request finds it by searching again.
+        let is_free = self.journal.entry(entry.seq())?.is_none();
+        let lock = if is_free { lock } else { self.journal.scratch().lock(patience.deadline).await? };
+        let sender = Sender { journal: lock.journal(), ..*self };
+        let entry = sender.record(lock, entry).await?;
+        let sent = async {
+            sender.journal.secure(&entry)?;
+            sender.journal.finish(entry.seq(), receipt)?;
+            Ok(Sent { resumed: true, ..sender.push(&entry, patience).await? })
+        };
+        sent.await.map_err(|error: SendError| error.concerning(&entry))
     }
 
     /// Continues a payment that an earlier call has signed.
@@ -147,6 +189,17 @@ impl Sender<'_> {
         let (plan, account) = self.choose_seq(&payer, request.seq, &self.journal.recent()?, patience).await?;
         let has_cleared = !plan.resend.is_empty();
         let resent = self.clear(plan.resend, patience).await?;
+        let key = request.idempotency_key.as_deref();
+        let nonce = key.map_or_else(|| u64::from_le_bytes(crate::key::random()), |key| search::nonce(&public, key));
+        if key.is_some() && !request.idempotency_period.is_zero() {
+            // Boxed, because the caller's future would grow by those of a search and a delivery.
+            let search =
+                Box::pin(self.search(Slot { payer, seq: plan.sign_at }, nonce, request.idempotency_period, patience));
+            if let Some((signed, receipt)) = search.await? {
+                let entry = request.accept(Entry { signed, key: request.idempotency_key.clone() })?;
+                return Ok(Sent { resent, ..Box::pin(self.adopt(lock, entry, &receipt, patience)).await? });
+            }
+        }
         let account = if has_cleared { self.account(&payer, patience).await? } else { account };
         let (balance, amount, fee) =
             (self.balance(&account, plan.sign_at)?, request.amount, Amount(self.network.fee()));
@@ -161,7 +214,7 @@ impl Sender<'_> {
             payee: request.payee,
             amount,
             memo: Bounded::new(request.memo.clone()).map_err(|memo| FormError::MemoTooLong(memo.len()))?,
-            nonce: u64::from_le_bytes(crate::key::random()),
+            nonce,
         };
         let signature = tokio::time::timeout_at(patience.deadline, signer.sign(payment.id().0)).await;
         let signature = signature.unwrap_or_else(|_| Err(Error::passing("timeout", "the signer has not answered")));

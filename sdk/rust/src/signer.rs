@@ -73,6 +73,10 @@ impl Checked {
         Checked { signer: signer.clone_signer(), public: signer.public_key() }
     }
 
+    pub(crate) fn unchecked(&self) -> &dyn Signer {
+        &*self.signer
+    }
+
     pub(crate) fn public(&self) -> Result<PublicKey> {
         PublicKey::from_bytes(self.public)
             .map_err(|_| Error::new("weak_key", "the signer's public key has small order, so anyone could sign for it"))

@@ -10,7 +10,7 @@ use futures::{SinkExt as _, StreamExt as _};
 use rustls_platform_verifier::BuilderVerifierExt as _;
 use serde_json::{Value, json};
 use smt_types::patch::{self, Frame};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -57,15 +57,17 @@ pub(crate) struct Socket {
     process: u32,
 }
 
-/// The events of one topic. Dropping it unsubscribes.
+/// The events of one topic, or the answers of several getters of one object. Dropping it unsubscribes.
 pub(crate) struct Subscription {
     state: Arc<Mutex<State>>,
-    id: String,
+    ids: Vec<String>,
     events: mpsc::UnboundedReceiver<Result<Queued>>,
+    /// The newest event of each getter, or null.
+    parts: Vec<Value>,
 }
 
-/// An event, with the room that it takes in its inbox.
-type Queued = (Value, OwnedSemaphorePermit);
+/// An event, with its inbox's `part` and the room that it takes there. Among parts, null marks the end of a change.
+type Queued = (Value, Option<usize>, OwnedSemaphorePermit);
 
 struct State {
     /// The messages to write, or why the socket has ended.
@@ -74,6 +76,8 @@ struct State {
     /// Calls stay here until their reply comes, even if their caller has given up.
     pending: BTreeMap<u64, Pending>,
     inboxes: BTreeMap<String, Inbox>,
+    /// The inboxes with a `part` whose change has not ended yet.
+    changed: BTreeSet<String>,
     heard: Instant,
 }
 
@@ -90,6 +94,8 @@ struct Inbox {
     room: Arc<Semaphore>,
     /// The answer to which the next patch applies.
     answer: Vec<u8>,
+    /// Its place among several getters that share `events`.
+    part: Option<usize>,
 }
 
 impl Socket {
@@ -97,8 +103,8 @@ impl Socket {
         let socket = time::timeout(OPEN, connect(url)).await.map_err(|_| lost("connecting takes too long"))?;
         let socket = socket.map_err(not_opened)?;
         let (outgoing, to_write) = mpsc::unbounded_channel();
-        let (pending, inboxes) = Default::default();
-        let state = State { outgoing: Ok(outgoing), next_id: 1, pending, inboxes, heard: Instant::now() };
+        let (pending, inboxes, changed) = Default::default();
+        let state = State { outgoing: Ok(outgoing), next_id: 1, pending, inboxes, changed, heard: Instant::now() };
         let state = Arc::new(Mutex::new(state));
         let task = tokio::spawn(Task(state.clone()).run(socket, to_write)).abort_handle();
         Ok(Socket { state, calls: Arc::new(Semaphore::new(CALLS_MAX)), task, process: std::process::id() })
@@ -123,12 +129,17 @@ impl Socket {
         self.exchange(method, params, login, None).await
     }
 
-    pub(crate) async fn subscribe(&self, params: &Value, login: Option<String>) -> Result<Subscription> {
-        let (sender, events) = mpsc::unbounded_channel();
-        let inbox =
-            Inbox { events: sender, room: Arc::new(Semaphore::new(INBOX_BYTES_MAX as usize)), answer: Vec::new() };
-        let id = field(&self.exchange("smt_subscribe", params, login, Some(inbox)).await?, "subscription")?;
-        Ok(Subscription { state: self.state.clone(), id, events })
+    pub(crate) async fn subscribe(&self, topics: &[Value], login: Option<String>) -> Result<Subscription> {
+        let ((sender, events), parts) = (mpsc::unbounded_channel(), vec![Value::Null; topics.len()]);
+        let mut subscription = Subscription { state: self.state.clone(), ids: Vec::new(), events, parts };
+        for (index, params) in topics.iter().enumerate() {
+            let (room, part) =
+                (Arc::new(Semaphore::new(INBOX_BYTES_MAX as usize)), (topics.len() > 1).then_some(index));
+            let inbox = Inbox { events: sender.clone(), room, answer: Vec::new(), part };
+            let reply = self.exchange("smt_subscribe", params, login.clone(), Some(inbox)).await?;
+            subscription.ids.push(field(&reply, "subscription")?);
+        }
+        Ok(subscription)
     }
 
     /// Ends all calls and subscriptions with this error.
@@ -159,16 +170,25 @@ impl Drop for Socket {
 }
 
 impl Subscription {
-    /// The next event. An error is the end.
+    /// The next event. For several getters it lists all their `parts` after a change. An error is the end.
     pub(crate) async fn next(&mut self) -> Result<Value> {
-        let queued = self.events.recv().await.unwrap_or_else(|| Err(lost("the subscription has ended")));
-        queued.map(|(event, _room)| event)
+        loop {
+            match self.events.recv().await.unwrap_or_else(|| Err(lost("the subscription has ended")))? {
+                (event, None, _) => return Ok(event),
+                (Value::Null, ..) if self.parts.contains(&Value::Null) => {}
+                (Value::Null, ..) => {
+                    let ordinal = self.parts.iter().filter_map(|part| field::<u64>(part, "ordinal").ok()).max();
+                    return Ok(json!({ "ordinal": ordinal.map(|ordinal| ordinal.to_string()), "parts": self.parts }));
+                }
+                (event, Some(part), _) => self.parts[part] = event,
+            }
+        }
     }
 }
 
 impl Drop for Subscription {
     fn drop(&mut self) {
-        lock(&self.state).unsubscribe(&self.id);
+        self.ids.iter().for_each(|id| lock(&self.state).unsubscribe(id));
     }
 }
 
@@ -205,7 +225,9 @@ impl State {
         let mut message: Value =
             serde_json::from_slice(bytes).map_err(|_| bad_reply("the endpoint has sent a message that is no JSON"))?;
         if message["method"] == "smt_subscription" {
-            return self.deliver(message["params"].take(), bytes.len());
+            let has_more = message["params"]["more"] == true;
+            self.deliver(message["params"].take(), bytes.len())?;
+            return self.end_change(has_more);
         }
         let pending = message["id"].as_u64().and_then(|id| self.pending.remove(&id));
         let pending = pending.ok_or_else(|| bad_reply("the endpoint has sent a reply to no call"))?;
@@ -227,18 +249,29 @@ impl State {
         let malformed = || bad_reply("the endpoint has sent a malformed patch");
         let frame = Frame::parse(bytes).ok_or_else(malformed)?;
         let id = frame.subscription.to_string();
-        let Some(inbox) = self.inboxes.get_mut(&id) else { return Ok(()) };
+        let Some(inbox) = self.inboxes.get_mut(&id) else { return self.end_change(frame.has_more) };
         inbox.answer = patch::apply(&inbox.answer, frame.patch).ok_or_else(malformed)?;
         // What counts is the size in memory, because a short patch can make a long answer.
         let size = 2 * inbox.answer.len() + EVENT_BYTES;
         let event = json!({ "ordinal": frame.ordinal.to_string(), "answer": hex::encode(&inbox.answer) });
-        self.deliver(json!({ "subscription": id, "event": event }), size)
+        self.deliver(json!({ "subscription": id, "event": event }), size)?;
+        self.end_change(frame.has_more)
+    }
+
+    /// Marks the end of a change in the inboxes that wait for it, unless more of it follows.
+    fn end_change(&mut self, has_more: bool) -> Result<()> {
+        while !has_more && let Some(id) = self.changed.first().cloned() {
+            self.deliver(json!({ "subscription": id, "event": null }), EVENT_BYTES)?;
+            self.changed.remove(&id);
+        }
+        Ok(())
     }
 
     fn deliver(&mut self, mut news: Value, bytes: usize) -> Result<()> {
         let id: String = field(&news, "subscription")?;
         // Events may be under way when a subscription ends.
         let Some(inbox) = self.inboxes.get(&id) else { return Ok(()) };
+        self.changed.extend(inbox.part.map(|_| id.clone()));
         let slow = || Error::passing("slow_reader", "events came faster than they were read");
         let room = u32::try_from(bytes).map_or(INBOX_BYTES_MAX, |bytes| bytes.min(INBOX_BYTES_MAX));
         let queued = match news["closed"].as_str() {
@@ -247,7 +280,7 @@ impl State {
             Some("behind") => Err(Error::passing("behind", "the node has no recent state of the shard")),
             Some(_) => Err(lost("the node has ended the subscription")),
             None => match inbox.room.clone().try_acquire_many_owned(room) {
-                Ok(room) => Ok((news["event"].take(), room)),
+                Ok(room) => Ok((news["event"].take(), inbox.part, room)),
                 Err(_) => Err(slow()),
             },
         };

@@ -7,7 +7,7 @@ use crate::endpoint::Query;
 use crate::error::{bad_reply, field, hex_field};
 use crate::journal::folder::{Pin, default_folder};
 use crate::journal::{Entry, Journal, JournalError};
-use crate::send::{Patience, Progress, Request, SendError, Sender, Sent};
+use crate::send::{IDEMPOTENCY_PERIOD, Patience, Progress, Request, SendError, Sender, Sent, await_reply};
 use crate::signer::Checked;
 use crate::store::Store;
 use crate::{Address, Connection, Digest, Error, HistoryEntry, Network, Payment, Result, Signer, Watch};
@@ -21,11 +21,11 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A stage that a wallet can wait for.
+/// A stage that a wallet can wait for. If the payee is an object, both stages after `Final` stand for its verified answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Stage {
-    /// It is paid, irrevocably. A receipt proves that.
+    /// It is paid, irrevocably. A receipt proves that. An object can still refuse it, and then returns the amount.
     Final,
     /// A cut of the payer's shard has it, according to the endpoint.
     Snapshotted,
@@ -62,13 +62,15 @@ pub struct Wallet {
     folder: Option<PathBuf>,
     /// The network's directory.
     store: Arc<OnceLock<Store>>,
+    idempotency_period: Duration,
 }
 
 impl Wallet {
     /// A wallet with its journal in `folder`, or else in [that of `smt-node wallet`](default_folder).
     pub fn new(connection: &Connection, signer: &dyn Signer, folder: Option<&Path>) -> Wallet {
         let (connection, signer) = (connection.clone(), signer.clone_signer());
-        Wallet { connection, signer, folder: folder.map(Path::to_owned), store: Arc::default() }
+        let (folder, idempotency_period) = (folder.map(Path::to_owned), IDEMPOTENCY_PERIOD);
+        Wallet { connection, signer, folder, store: Arc::default(), idempotency_period }
     }
 
     /// A wallet that forgets its open payments and idempotency keys with its last clone. For tests and for keys that are used once.
@@ -80,6 +82,12 @@ impl Wallet {
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Wallet {
         Wallet { connection: self.connection.with_timeout(timeout), ..self.clone() }
+    }
+
+    /// The same wallet, but [`pay_once`](Self::pay_once) searches so far back instead of 24 hours. Zero turns the search off.
+    #[must_use]
+    pub fn with_idempotency_period(&self, idempotency_period: Duration) -> Wallet {
+        Wallet { idempotency_period, ..self.clone() }
     }
 
     /// The address of its account.
@@ -114,7 +122,8 @@ impl Wallet {
         self.connection.since(start).call("smt_faucet", &params).await.map(drop)
     }
 
-    /// Pays the amount and the fee, verifies the receipt, and waits until the payment has reached a stage.
+    /// Pays the amount and the fee, verifies the receipt, and waits until the payment has reached a stage. With `None` that is
+    /// [`Stage::Final`] for a key, and the verified [answer](Payment::answer) for an object.
     ///
     /// Each call is a new payment, unless an equal one without an idempotency key is [open](Self::open_payments) and no other call is
     /// sending it. Then that one is continued, and the result is [`replayed`](Payment::replayed). Prefer [`pay_once`](Self::pay_once)
@@ -123,25 +132,36 @@ impl Wallet {
     /// # Errors
     /// - `outcome_unknown`: it is signed, and may be paid now or later. Repeat the call. The same holds if you drop the future.
     /// - `paid`: it is final, but has not reached `wait` in time. Do not repeat the call.
+    /// - [`refused`](Error::refused): the object has refused it, and the amount is on its way back. The details have the payment's `id`.
     /// - `void`: something else has taken its seq, so nothing was paid.
     /// - After any other error, this call has signed nothing.
-    pub async fn pay(&self, payee: Address, amount: u64, memo: impl AsRef<[u8]>, wait: Stage) -> Result<Payment> {
-        self.send(None, payee, amount, memo.as_ref(), wait).await
+    pub async fn pay(
+        &self,
+        payee: Address,
+        amount: u64,
+        memo: impl AsRef<[u8]>,
+        wait: impl Into<Option<Stage>>,
+    ) -> Result<Payment> {
+        self.send(None, payee, amount, memo.as_ref(), wait.into()).await
     }
 
-    /// Like [`pay`](Self::pay), but all calls with this idempotency key (1 to 255 bytes) stand for one payment, for ever and in any process.
+    /// Like [`pay`](Self::pay), but all calls with this idempotency key (1 to 255 bytes) stand for one payment.
+    ///
+    /// The journal knows its own keys for ever. For a key that another device has used, the wallet searches the account's payments of the
+    /// [idempotency period](Self::with_idempotency_period). If that search is incomplete, it signs nothing and fails with `outcome_unknown`.
     ///
     /// # Errors
-    /// Also `idempotency_mismatch` if the key was used with another payee, amount or memo. After `void`, pay with a new key.
+    /// Also `idempotency_mismatch` if the key was used with another payee, amount or memo. After a refusal, pay with a new key.
+    /// There is no `void`: the call searches for the key again, and signs at the next seq.
     pub async fn pay_once(
         &self,
         idempotency_key: &str,
         payee: Address,
         amount: u64,
         memo: impl AsRef<[u8]>,
-        wait: Stage,
+        wait: impl Into<Option<Stage>>,
     ) -> Result<Payment> {
-        self.send(Some(idempotency_key), payee, amount, memo.as_ref(), wait).await
+        self.send(Some(idempotency_key), payee, amount, memo.as_ref(), wait.into()).await
     }
 
     /// The payments whose outcome no caller has received, in seq order.
@@ -165,7 +185,7 @@ impl Wallet {
         Ok(finished.into_iter().map(hand_over).collect())
     }
 
-    /// Waits until a payment has reached a stage.
+    /// Waits until a payment has reached a stage. Fails with the refusal if the payee is an object that refuses it.
     pub async fn reach(&self, payment: &Payment, wait: Stage) -> Result<()> {
         let wanted = match wait {
             Stage::Final => return Ok(()),
@@ -173,8 +193,14 @@ impl Wallet {
             Stage::Credited => Progress::Credited,
         };
         let deadline = self.patience().deadline;
-        let verified = self.connection.network().await?.verify(&payment.receipt);
-        let (receipt, _) = verified.map_err(|error| Error::new("bad_receipt", error.to_string()))?;
+        let network = self.connection.network().await?;
+        let verified = network.verify(&payment.receipt);
+        let (receipt, shown) = verified.map_err(|error| Error::new("bad_receipt", error.to_string()))?;
+        if payment.payee.raw().is_object() {
+            let (relay, patience) = (Relay::new(&self.connection, deadline), Patience { wait: wanted, deadline });
+            let reply = await_reply(&relay, &network, (shown.id(), payment.payee), patience).await?;
+            return reply.refusal.map_or(Ok(()), |why| Err(about(why.into(), Seq(payment.seq), &payment.id, None)));
+        }
         let attempt = || async {
             let reply =
                 Relay::new(&self.connection, deadline).call(Query::Submit(&receipt.payment, wanted, PATIENCE)).await?;
@@ -203,11 +229,25 @@ impl Wallet {
         Ok(self.connection.incoming(self.address().await?, after))
     }
 
-    async fn send(&self, key: Option<&str>, payee: Address, amount: u64, memo: &[u8], wait: Stage) -> Result<Payment> {
-        let patience = self.patience();
+    pub(crate) async fn send(
+        &self,
+        key: Option<&str>,
+        payee: Address,
+        amount: u64,
+        memo: &[u8],
+        wait: Option<Stage>,
+    ) -> Result<Payment> {
+        // The sender itself waits for an object's reply, so that the payment stays open until the caller has that.
+        let (patience, wait) = match wait {
+            _ if payee.raw().is_object() && wait != Some(Stage::Final) => {
+                (Patience { wait: Progress::Credited, ..self.patience() }, Stage::Final)
+            }
+            _ => (self.patience(), wait.unwrap_or(Stage::Final)),
+        };
         let (network, journal) = self.open().await?;
         let request = Request::new(payee.within(network.prefix())?, Amount(amount), memo.to_vec());
-        let request = Request { idempotency_key: key.map(str::to_owned), ..request };
+        let (idempotency_key, idempotency_period) = (key.map(str::to_owned), self.idempotency_period);
+        let request = Request { idempotency_key, idempotency_period, ..request };
         let endpoint = &Relay::new(&self.connection, patience.deadline);
         let sender = Sender { endpoint, network: &network, journal, on_resend: &|_, _| {} };
         let sent = sender.send(&*self.signer, &request, patience).await;
@@ -287,8 +327,13 @@ fn received(journal: &Journal, sent: Result<Sent, SendError>, key: Option<&str>,
             let paid = paid.expect("a payment that has reached `final` has a receipt");
             (entry.seq(), Ok(Payment { idempotency_key: entry.key, replayed: resumed, ..paid }))
         }
+        Err(SendError::Returned { seq, id, refusal, receipt }) => {
+            let mut refused = about(refusal.into(), seq, &id.0.to_hex(), key);
+            refused.details.insert("reply_receipt".into(), hex::encode(receipt));
+            (seq, Err(refused))
+        }
         Err(error @ SendError::Dead { seq, id, .. }) => {
-            let advice = if key.is_some() { "To pay, use a new idempotency key" } else { "To pay, repeat the call" };
+            let advice = if key.is_some() { "To pay, use the same idempotency key" } else { "To pay, repeat the call" };
             (seq, Err(about(Error::new("void", format!("{error}. {advice}")), seq, &id.0.to_hex(), key)))
         }
         Err(error) => {
@@ -314,6 +359,10 @@ fn unsigned(error: SendError, relay: &Relay) -> Error {
         SendError::Plan(error) => Error::new(error.kind(), text),
         SendError::Journal(error) => error.into(),
         _ if relay.is_closed() => Error::new("closed", "the connection was closed; nothing was signed"),
+        SendError::Unsearched { seq, .. } => Error {
+            details: [("unsearched_seq".into(), seq.to_string())].into(),
+            ..Error::passing("outcome_unknown", text)
+        },
         SendError::Call(error) if error.is(&["unreachable", "wrong_network"]) => error,
         SendError::InTheWay { id, .. } => {
             Error { details: [("earlier_id".into(), id.0.to_hex())].into(), ..Error::passing("timeout", text) }

@@ -44,7 +44,8 @@ impl<T> Stream for Watch<T> {
 impl Connection {
     /// Makes one attempt at `smt_subscribe`, and returns the events, with patches applied. The first error is the last item.
     pub async fn subscribe(&self, params: &Value) -> Result<Watch<Value>> {
-        let subscription = self.while_open(self.subscription(params, params["topic"] == "answer")).await?;
+        let subscription =
+            self.while_open(self.subscription(std::slice::from_ref(params), params["topic"] == "answer")).await?;
         Ok(Watch::new(stream::unfold(Some((self.clone(), subscription)), |open| async {
             let (connection, mut subscription) = open?;
             let event = connection.while_open(subscription.next()).await;
@@ -53,7 +54,7 @@ impl Connection {
         })))
     }
 
-    async fn subscription(&self, params: &Value, needs_login: bool) -> Result<Subscription> {
+    async fn subscription(&self, params: &[Value], needs_login: bool) -> Result<Subscription> {
         self.logged_in(needs_login, |link: Arc<Link>, login| async move { link.socket.subscribe(params, login).await })
             .await
     }
@@ -63,8 +64,8 @@ impl Connection {
 pub(crate) trait Topic: Send + 'static {
     type Item: Send;
 
-    /// The parameters of `smt_subscribe` for a new start, and the lowest ordinal that may then come.
-    fn start(&self) -> (Value, u64);
+    /// The parameters of each `smt_subscribe` for a new start, and the lowest ordinal that may then come.
+    fn start(&self) -> (Vec<Value>, u64);
 
     /// Whether an event has asked for a login.
     fn needs_login(&self) -> bool {
@@ -142,7 +143,7 @@ impl<T: Topic> Follower<T> {
 }
 
 impl Open {
-    async fn new(connection: &Connection, (params, oldest): (Value, u64), needs_login: bool) -> Result<Open> {
+    async fn new(connection: &Connection, (params, oldest): (Vec<Value>, u64), needs_login: bool) -> Result<Open> {
         let attempt = || async {
             let turn = connection.turn();
             let subscription = connection.subscription(&params, needs_login).await?;

@@ -77,7 +77,7 @@ interface ConnectionOptions {
     genesis?: string | undefined;
     /** The genesis file, which saves fetching a long one. It is verified against `genesis`. */
     genesisFile?: Uint8Array | undefined;
-    /** Stores each call before it is sent, so that `finishCalls` can learn its outcome after a restart. */
+    /** Stores each call before it is sent, so that `finishCalls` can learn its outcome after a restart. A `Journal` also keeps calls with money. */
     journal?: CallJournal | undefined;
     /** Called when the connection is there or lost. */
     status?: ((connected: boolean) => void) | undefined;
@@ -140,8 +140,8 @@ declare class Connection {
     history(address: Address, options?: WaitOptions): AsyncGenerator<HistoryEntry, void>;
     /**
      * The payments to an account, oldest first and without end, each with its receipt verified. It waits out failures and skips nothing, but
-     * an endpoint that lies can withhold a payment or show one twice, so remember the ids that you have handled. Payments of objects and
-     * collected fees have no receipt, and are left out.
+     * an endpoint that lies can withhold a payment or show one twice, so remember the ids that you have handled. It includes the payments
+     * of objects, and leaves out their replies and collected fees.
      *
      * Leave the loop or use `signal` to end it. It fails with `pruned` if the nodes have deleted what comes next.
      */
@@ -160,9 +160,11 @@ declare class Connection {
      */
     publish(module: Uint8Array, signer: Signer, options?: WaitOptions): Promise<string>;
     /** Creates an object of a published program, owned by the signer. Returns its address. It is a call, and fails as `SharedObject.change` does. */
-    create(program: string, signer: Signer, options?: WaitOptions): Promise<Address>;
+    create(program: string, signer: Signer, options?: CreateOptions): Promise<Address>;
     /** Like `create`, with the arguments of the program's `init`. If that refuses, no object is made. */
-    createWith<A extends unknown[]>(program: string, signer: Signer, form: Form<A>, values: A, options?: WaitOptions): Promise<Address>;
+    createWith<A extends unknown[]>(program: string, signer: Signer, form: Form<A>, values: A, options?: CreateOptions): Promise<Address>;
+    /** Makes another key, or an object of the same family, the owner of an object. The signer must be its owner now. */
+    handOver(object: Address, owner: Address, signer: Signer, options?: WaitOptions): Promise<void>;
     /** The calls in the journal whose outcome no caller has received, oldest first. Those that this connection is sending are left out. */
     openCalls(options?: WaitOptions): Promise<OpenCall[]>;
     /**
@@ -312,8 +314,10 @@ interface HistoryEntry {
     stage: string;
     /** The epoch of the account's shard that has it. */
     epoch?: bigint;
-    /** It returns a payment that an object has not accepted. */
+    /** It is an object's reply, which returns money. */
     returned: boolean;
+    /** Why the object has returned it. */
+    refusal?: Refusal;
     /** It is no payment, but the fees that a fee account has collected in an epoch. */
     collected: boolean;
     /** Its place in the history, for `after` of `incoming`. */
@@ -342,7 +346,7 @@ declare class Journal {
     static inFolder(folder: string): Journal;
     /** In a browser, in the origin's IndexedDB database of this name. */
     static inBrowser(database?: string): Journal;
-    /** For tests. It forgets open payments and idempotency keys when the process ends, so a retry after that pays again. */
+    /** For tests. It forgets open payments when the process ends, so a retry without an idempotency key then pays again. */
     static inMemory(): Journal;
     /** Stores a signed call durably. All three are in hex. A `Connection` calls this and the next two. */
     putCall(genesis: string, id: string, operation: string): Promise<void>;
@@ -456,6 +460,11 @@ interface Prices {
     /** Units of storage in a shard. */
     unitsMax: number;
 }
+/** How to show money: one `name` is `10 ** decimals` base units. */
+interface Currency {
+    name: string;
+    decimals: number;
+}
 /** A network whose genesis has been verified: see `Connection.network` and `verifyGenesis`. Nothing in it is an endpoint's word. */
 declare class Network {
     #private;
@@ -469,6 +478,8 @@ declare class Network {
     readonly level: number;
     /** Absent if payments and storage are free. */
     readonly prices?: Prices;
+    /** Absent if the genesis gives money no name. Amounts in this library are always base units. */
+    readonly currency?: Currency;
     /** What each payment costs beside its amount. */
     readonly fee: bigint;
     /** Whether nothing that is signed for it can be valid in a test network or a network of value. */
@@ -486,6 +497,7 @@ declare class Network {
     };
     /**
      * Verifies a receipt (bytes or hex) without any node, and returns the payment that it proves. Check its payee, amount and memo yourself.
+     * It also takes the history receipt of an object's payment, or of its reply, which has `answer` or `refusal`.
      * Throws `bad_receipt`. Cost: some 10 ms; with hand-overs some 100 ms once, and 20 ms for each new one.
      */
     verifyReceipt(receipt: Uint8Array | string): FinalPayment;
@@ -501,6 +513,15 @@ interface Answer<T> extends Promise<T>, Stream<T> {
     confirmed(options?: WaitOptions): Promise<T>;
     /** The same for the same connection, object, signer, method and arguments. */
     readonly key: string;
+}
+/** The options of a payable method. With money, `timeout` is 30 seconds by default. */
+interface PayingOptions extends WaitOptions {
+    /** The money that the call carries. Without it, or with 0, the call is an ordinary one. */
+    pay?: bigint | undefined;
+    /** As in `Wallet.pay`. A call without money cannot honour one, so it fails with `amount_zero`. */
+    idempotencyKey?: string | undefined;
+    /** As in `Wallet.pay`. */
+    idempotencyPeriod?: number | undefined;
 }
 /** An event with its declared type. */
 interface ObjectEvent<T> {
@@ -534,6 +555,11 @@ declare class SharedObject {
      * endpoint, and 150 seconds for the outcome.
      */
     change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Promise<T>;
+    /**
+     * Calls a payable method. With money the call is a payment of the signer, so it follows the rules of `Wallet.pay`, and its answer or refusal
+     * is verified. It is stored in the connection's `Journal`, or else in the default one.
+     */
+    changePaying<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: PayingOptions): Promise<T>;
     /** Calls a method that only reads. `options` apply to reading it once. */
     ask<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Answer<T>;
     /** Proves the value under a key of the object's state, or that there is none. The proof is not checked here. */
@@ -550,8 +576,11 @@ declare class SharedObject {
 interface Operation {
     id: string;
     ordinal: bigint;
-    /** What has caused it. */
-    origin: "signed" | "payment" | "message" | "schedule";
+    /**
+     * What has caused it. `message` is a call by an object, or a key's call with money. `reply` answers a message of this object. `call` is
+     * an operation of another object that has called this one: it has only this object's events, and neither arguments nor an answer.
+     */
+    origin: "signed" | "payment" | "message" | "reply" | "call" | "schedule";
     /** The signer, the payer or the sender of the message. For a scheduled call, the object itself. */
     caller: Address;
     /** Its number in its lane, or in the object's queue if nobody has signed it. */
@@ -561,7 +590,7 @@ interface Operation {
     arguments: Uint8Array;
     /** Milliseconds since 1970. */
     time: number;
-    /** Amount of the payment that has caused it; otherwise 0. */
+    /** The money that came with it, or 0. */
     amount: bigint;
     answer?: Uint8Array;
     error?: SmtError;
@@ -581,16 +610,18 @@ interface Emitted {
     /** The value as the program has emitted it. */
     bytes: Uint8Array;
 }
-/** A payment or message of an object. */
+/** A payment, message or reply of an object. */
 interface Sent {
     /** Its id in account histories. */
     id: string;
     from: Address;
     to: Address;
-    /** 0 for a message. */
+    /** 0 if it carries no money. */
     amount: bigint;
     /** The method that a message calls. */
     method?: number;
+    /** It answers a payment or message that the object has received. */
+    reply: boolean;
 }
 /** Throws `bad_reply` if the record is malformed. */
 declare function readOperation(record: any): Operation;
@@ -674,7 +705,7 @@ interface FinalPayment {
     memoText: string;
     /** The payment's number among those of its payer. */
     seq: bigint;
-    /** The payment is in this epoch's state of its shard at the latest. */
+    /** The payment is in this epoch's state of the signers' shard at the latest. */
     epoch: bigint;
     /** The receipt, in hex. Two receipts of one payment can have different signers. */
     receipt: string;
@@ -685,6 +716,20 @@ interface FinalPayment {
         since: bigint;
         until?: bigint;
     };
+    /** The answer of an object, in CBOR. `pay` sets it once the object has accepted the payment. A verified receipt has it if it is that of the reply. */
+    answer?: Uint8Array;
+    /** Only in the receipt of a reply: the object has refused a payment, and this credit returns the money. */
+    refusal?: Refusal;
+}
+/** Why an object has refused a payment. */
+interface Refusal {
+    /** The program's word, or one of the network, such as `not_payable`. */
+    kind: string;
+    text: string;
+}
+interface CreateOptions extends WaitOptions {
+    /** The new object joins the family of this address, so it can `call` the objects there. The program must be published in that shard. */
+    near?: Address | undefined;
 }
 /** The hash that names a program, in hex. */
 declare const programHash: (module: Uint8Array) => string;
@@ -738,7 +783,7 @@ declare class Deadline implements WaitOptions {
 declare const overall: (options?: WaitOptions) => WaitOptions;
 /** Lets callers that come while `work` is under way wait for the same run. */
 declare function shared<T>(work: () => Promise<T>): () => Promise<T>;
-/** Stages that a payment can be awaited at. It is paid at `final`; its payee can spend it at `credited`. */
+/** Stages that a payment can be awaited at. It has left the account at `final`; its payee can spend it at `credited`. */
 type Stage = "final" | "snapshotted" | "credited";
 interface WalletOptions {
     /** A journal, or the path of its folder. By default `Journal.durable()`. All wallets of a key need the same one. */
@@ -748,19 +793,23 @@ interface WalletOptions {
 interface PayOptions extends WaitOptions {
     /** At most 64 bytes. Everybody can read it. */
     memo?: string | Uint8Array;
-    /** Names this purchase, in 1 to 255 bytes. Every call with it gives the same payment, in any tab or process with the same journal. */
+    /** Names this purchase, in 1 to 255 bytes. Every call with it gives the same payment, also on other devices. Others can confirm a guess of it. */
     idempotencyKey?: string;
-    /** By default `final`. */
+    /** How far back to search for a payment that another device has made with that key, in milliseconds. By default 24 hours; 0 turns the search off. */
+    idempotencyPeriod?: number;
+    /** By default `final` if the payee is a key. A payment to an object waits for the object's outcome, unless this is `final`. */
     wait?: Stage;
 }
 /** A payment of this wallet whose receipt has been verified. */
 interface Payment extends FinalPayment {
-    /** The stage that was awaited. Only `final` is proven; the later ones are the endpoint's word. */
+    /** The stage that was awaited. `final` is proven, and so is `credited` for an object; otherwise it is the endpoint's word. */
     stage: Stage;
+    /** The history receipt of the object's reply in hex, which proves `answer`. */
+    replyReceipt?: string;
     /** The signed payment, in hex. */
     bytes: string;
     idempotencyKey?: string;
-    /** An earlier call has signed it. */
+    /** An earlier call has signed it, perhaps on another device. */
     replayed: boolean;
 }
 /** A signed payment whose outcome no caller has received. It may be paid already. */
@@ -800,7 +849,13 @@ declare class Wallet {
      * that one is continued, with `replayed`.
      *
      * After the error `outcome_unknown` the payment may still happen: call again with the same values. After `paid` it is final, but has
-     * not reached `wait`. After `void` nothing was paid. After any other error this call has signed nothing.
+     * not reached `wait`. After `void` nothing was paid. After any other error this call has signed nothing that can be paid.
+     *
+     * With an idempotency key there is no `void`: the call searches for the key again, and signs at the next seq. If that search is
+     * incomplete, it signs nothing and fails with `outcome_unknown`.
+     *
+     * A payment to an object returns with the object's verified `answer`. If the object refuses it, the error has `refused` set, and the money
+     * is on its way back.
      */
     pay(payee: Address, amount: bigint, options?: PayOptions): Promise<Payment>;
     /** The payments whose outcome no caller has received, by seq. Those that a call is sending now are among them. */
@@ -810,7 +865,7 @@ declare class Wallet {
      * out if a living call of `pay` is sending it, because exactly one caller gets it as its success.
      */
     finishPayments(options?: WaitOptions): Promise<FinishedPayment[]>;
-    /** Waits until the endpoint says that a payment has reached a stage. */
+    /** Waits until the endpoint says that a payment has reached a stage. For a payment to an object, it waits for the outcome as `pay` does. */
     reach(payment: Payment, wait: Stage, options?: WaitOptions): Promise<Payment>;
     /** Fetches and verifies the receipt of any final payment. Returns it in hex, for `verifyReceipt` or `smt-node receipt verify`. */
     receipt(id: string, options?: WaitOptions): Promise<string>;
@@ -828,9 +883,9 @@ export { Connection, type ConnectionOptions, type NodeInfo };
 export { SmtError };
 export { type Address, foreign, type Form, formOf, t, type Type };
 export { addressBytes, addressOf, addressPrefix, addressText, Key, type Signer };
-export { type Answer, type ObjectEvent, type ObjectProof, SharedObject };
+export { type Answer, type ObjectEvent, type ObjectProof, type PayingOptions, SharedObject };
 export { type Emitted, type Operation, type Sent };
-export { programHash };
+export { type CreateOptions, programHash };
 export { type Stream };
 export { type Signal, type WaitOptions };
 export { type AnswerState, LiveAnswer };
@@ -842,6 +897,6 @@ export { type PagesOptions };
 export { type JoinOptions, Presence, type PresenceSession };
 export { type HistoryEntry, type IncomingOptions, type IncomingPayment };
 export { Journal };
-export { type Network, type Prices, verifyGenesis };
-export { type FinalPayment };
+export { type Currency, type Network, type Prices, verifyGenesis };
+export { type FinalPayment, type Refusal };
 export { type FinishedPayment, type OpenPayment, type Payment, type PayOptions, type Stage, Wallet, type WalletOptions };

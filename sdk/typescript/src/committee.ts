@@ -66,10 +66,14 @@ export function readHeader(reader: Reader): Header {
   return { digest: digest("smt 2026-11-20 snapshot header", reader.since(start)), home, epoch, timeUs, stateRoot, supply, committee, next };
 }
 
+/** The signatures that follow a header. */
+export const readSignatures = (reader: Reader): Signed[] =>
+  reader.list(REPLICAS_MAX, () => ({ replica: reader.number(1), signature: reader.take(128).subarray(0, 64) }));
+
 export function readHandOver(reader: Reader): HandOver {
   const start = reader.at;
   const header = readHeader(reader);
-  const signatures = reader.list(REPLICAS_MAX, () => ({ replica: reader.number(1), signature: reader.take(128).subarray(0, 64) }));
+  const signatures = readSignatures(reader);
   const members = reader.list(REPLICAS_MAX, () => reader.take(RECORD_BYTES));
   return { bytes: reader.since(start), header, signatures, members };
 }

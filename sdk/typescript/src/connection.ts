@@ -6,15 +6,16 @@ import { GenesisDownload } from "./download.js";
 import { badReply, notify, SmtError } from "./error.js";
 import { type Address, type Form, t } from "./form.js";
 import { history, type HistoryEntry, incoming, type IncomingOptions, type IncomingPayment } from "./history.js";
+import { Journal } from "./journal.js";
 import { hex32, publicKeyOf, type Signer } from "./key.js";
 import { closed, Link } from "./link.js";
 import { type LoginOptions, Logins } from "./login.js";
 import { Network, verifyGenesis } from "./network.js";
 import { bindMethods } from "./reactive.js";
 import { type FinalPayment } from "./receipt.js";
-import { create, publish } from "./registry.js";
+import { create, type CreateOptions, handOver, publish } from "./registry.js";
 import { repeat } from "./retry.js";
-import { Subscriptions } from "./subscriptions.js";
+import { Subscriptions, type Topic } from "./subscriptions.js";
 import { Deadline, shared, type WaitOptions } from "./wait.js";
 
 /** The `WebSocket` of browsers, of Node, or of the package `ws`. */
@@ -30,7 +31,7 @@ export interface ConnectionOptions {
   genesisFile?: Uint8Array | undefined;
   /** A network that is verified already. It takes the place of `genesis` and `genesisFile`. @internal */
   network?: Network | undefined;
-  /** Stores each call before it is sent, so that `finishCalls` can learn its outcome after a restart. */
+  /** Stores each call before it is sent, so that `finishCalls` can learn its outcome after a restart. A `Journal` also keeps calls with money. */
   journal?: CallJournal | undefined;
   /** Called when the connection is there or lost. */
   status?: ((connected: boolean) => void) | undefined;
@@ -187,8 +188,8 @@ export class Connection {
 
   /**
    * The payments to an account, oldest first and without end, each with its receipt verified. It waits out failures and skips nothing, but
-   * an endpoint that lies can withhold a payment or show one twice, so remember the ids that you have handled. Payments of objects and
-   * collected fees have no receipt, and are left out.
+   * an endpoint that lies can withhold a payment or show one twice, so remember the ids that you have handled. It includes the payments
+   * of objects, and leaves out their replies and collected fees.
    *
    * Leave the loop or use `signal` to end it. It fails with `pruned` if the nodes have deleted what comes next.
    */
@@ -204,8 +205,13 @@ export class Connection {
    * state; the subscription goes on then.
    */
   subscribe(request: () => object, event: (event: any) => void, failed: (error: SmtError) => void, login: LoginOptions = {}): () => void {
-    if (login.signer) publicKeyOf(login.signer);
-    return this.#subscriptions.add({ request, event, failed, login });
+    return this.follow({ request, event, failed, login });
+  }
+
+  /** @internal */
+  follow(topic: Topic): () => void {
+    if (topic.login.signer) publicKeyOf(topic.login.signer);
+    return this.#subscriptions.add(topic);
   }
 
   /**
@@ -217,13 +223,18 @@ export class Connection {
   }
 
   /** Creates an object of a published program, owned by the signer. Returns its address. It is a call, and fails as `SharedObject.change` does. */
-  create(program: string, signer: Signer, options?: WaitOptions): Promise<Address> {
+  create(program: string, signer: Signer, options?: CreateOptions): Promise<Address> {
     return this.createWith(program, signer, t.tuple(), [], options);
   }
 
   /** Like `create`, with the arguments of the program's `init`. If that refuses, no object is made. */
-  createWith<A extends unknown[]>(program: string, signer: Signer, form: Form<A>, values: A, options?: WaitOptions): Promise<Address> {
+  createWith<A extends unknown[]>(program: string, signer: Signer, form: Form<A>, values: A, options?: CreateOptions): Promise<Address> {
     return create(this, program, signer, (prefix) => form.write(values, prefix) as Plain[], options);
+  }
+
+  /** Makes another key, or an object of the same family, the owner of an object. The signer must be its owner now. */
+  handOver(object: Address, owner: Address, signer: Signer, options?: WaitOptions): Promise<void> {
+    return handOver(this, object, owner, signer, options);
   }
 
   /** The calls in the journal whose outcome no caller has received, oldest first. Those that this connection is sending are left out. */
@@ -237,6 +248,11 @@ export class Connection {
    */
   finishCalls(options?: WaitOptions): Promise<FinishedCall[]> {
     return this.#calls.finish(options);
+  }
+
+  /** Where calls with money are stored. A journal of the user's own can keep only calls without. @internal */
+  paymentJournal(): Journal {
+    return this.#options.journal instanceof Journal ? this.#options.journal : Journal.durable();
   }
 
   /** @internal */

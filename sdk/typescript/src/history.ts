@@ -2,11 +2,12 @@
 import { distrust, type Endpoints, isKind } from "./distrust.js";
 import { SmtError } from "./error.js";
 import type { Address } from "./form.js";
+import { readHistoryReceipt } from "./history-receipt.js";
 import { addressBytes, addressPrefix } from "./key.js";
-import { MEMO_BYTES_MAX, memoTextOf } from "./payment.js";
+import { CALL_BYTES_MAX, isObject, memoTextOf } from "./payment.js";
 import { bytesOf, isHex, need } from "./reader.js";
-import type { FinalPayment } from "./receipt.js";
-import { u64Field } from "./reply.js";
+import { type FinalPayment, readReceipt, type Refusal } from "./receipt.js";
+import { textField, u64Field } from "./reply.js";
 import { Deadline, sleep, type WaitOptions } from "./wait.js";
 
 /** A payment from or to an account. It is the endpoint's word: rely on `incoming` or a receipt before you deliver goods. */
@@ -27,8 +28,10 @@ export interface HistoryEntry {
   stage: string;
   /** The epoch of the account's shard that has it. */
   epoch?: bigint;
-  /** It returns a payment that an object has not accepted. */
+  /** It is an object's reply, which returns money. */
   returned: boolean;
+  /** Why the object has returned it. */
+  refusal?: Refusal;
   /** It is no payment, but the fees that a fee account has collected in an epoch. */
   collected: boolean;
   /** Its place in the history, for `after` of `incoming`. */
@@ -50,6 +53,8 @@ export interface IncomingOptions extends WaitOptions {
 const PAGE_ENTRIES_MAX = 100;
 const CURSOR_LENGTH_MAX = 256;
 const POLL_MS = 500;
+/** The receipt of an object's payment comes an epoch or two after its entry. After so many polls, the endpoint counts as failed. */
+const UNCERTIFIED_POLLS_MAX = 20;
 /** So many attempts in a row must say that history is lost, or that a cursor is invalid. Enough for a few endpoints. */
 const REFUSALS_MAX = 8;
 
@@ -91,6 +96,19 @@ export async function* incoming(connection: Endpoints, address: Address, options
   /** What is left of the page that follows `after`. A failure drops it, because a false entry would never get a receipt. */
   let page: { entries: HistoryEntry[]; next: string } | undefined;
   let refusals = 0;
+  let uncertified = 0;
+
+  /** The verified payment of an entry, or nothing if no certified cut has it yet. */
+  async function prove({ id, counterparty }: HistoryEntry, deadline: Deadline): Promise<FinalPayment | undefined> {
+    if (!isObject(addressBytes(counterparty))) return readReceipt(bytesOf((await connection.call("smt_getReceipt", { id }, deadline)).receipt), network);
+    try {
+      const { receipt } = await connection.call("smt_getHistoryReceipt", { id, address }, deadline);
+      return readHistoryReceipt(bytesOf(receipt), network, addressBytes(address));
+    } catch (error) {
+      if (isKind(error, "not_yet") && ++uncertified % UNCERTIFIED_POLLS_MAX > 0) return undefined;
+      throw error;
+    }
+  }
 
   /** The next payment, or nothing if there is none yet. */
   async function advance(deadline: Deadline): Promise<IncomingPayment | undefined> {
@@ -103,16 +121,18 @@ export async function* incoming(connection: Endpoints, address: Address, options
         page = { entries, next: reply.next };
       }
       const { entries, next } = page;
-      const at = entries.findIndex(hasReceipt);
+      const at = entries.findIndex(({ direction, returned, collected }) => direction === "in" && !returned && !collected);
       if (at < 0) {
         [after, page] = [next, undefined];
         if (entries.length === 0) return undefined;
         continue;
       }
       const { id, cursor } = entries[at]!;
-      const paid = network.verifyReceipt((await connection.call("smt_getReceipt", { id }, deadline)).receipt);
+      const paid = await prove(entries[at]!, deadline);
+      if (!paid) return undefined;
       need(paid.id === id && paid.payee === payee, "the receipt is of another payment");
-      [after, page] = [cursor, { entries: entries.slice(at + 1), next }];
+      need(!paid.answer && !paid.refusal && paid.payer !== payee, "the receipt is of a reply or of fees");
+      [after, page, uncertified] = [cursor, { entries: entries.slice(at + 1), next }, 0];
       return { ...paid, cursor };
     }
   }
@@ -138,12 +158,6 @@ export async function* incoming(connection: Endpoints, address: Address, options
   }
 }
 
-/** Payments of objects, refunds and collected fees have no receipt. The second half of an object's address is the complement of the first. */
-function hasReceipt({ direction, counterparty, returned, collected }: HistoryEntry): boolean {
-  const isObject = addressBytes(counterparty).every((byte, at, all) => byte + all[at ^ 16]! === 255);
-  return direction === "in" && !returned && !collected && !isObject;
-}
-
 /** The entries in a reply of `smt_getAccountHistory` about this address. */
 function readEntries({ entries }: { entries: any[] }, address: Address): HistoryEntry[] {
   need(Array.isArray(entries) && entries.length <= PAGE_ENTRIES_MAX, "its entries are malformed");
@@ -154,9 +168,10 @@ function readEntries({ entries }: { entries: any[] }, address: Address): History
     addressBytes(counterparty, addressPrefix(address));
     const areFlags = typeof returned === "boolean" && typeof collected === "boolean";
     const areWords = (direction === "in" || direction === "out") && typeof stage === "string" && /^[a-z_]{1,32}$/.test(stage);
-    need(areFlags && areWords && isCursor(cursor) && memo.length <= MEMO_BYTES_MAX, "an entry is malformed");
+    need(areFlags && areWords && isCursor(cursor) && memo.length <= CALL_BYTES_MAX, "an entry is malformed");
     const optional = (name: string) => (entry[name] === undefined ? undefined : u64Field(entry, name));
     const numbers = { amount: u64Field(entry, "amount"), fee: optional("fee") ?? 0n, seq: u64Field(entry, "seq"), epoch: optional("epoch") };
-    return { id, direction, counterparty, ...numbers, memo, memoText: memoTextOf(memo), stage, returned, collected, cursor };
+    const refused = entry.refusal !== undefined && { refusal: { kind: textField(entry.refusal, "kind"), text: textField(entry.refusal, "text") } };
+    return { id, direction, counterparty, ...numbers, memo, memoText: memoTextOf(memo), stage, returned, ...refused, collected, cursor };
   });
 }

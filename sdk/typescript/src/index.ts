@@ -5,9 +5,9 @@ export { Connection, type ConnectionOptions, type NodeInfo } from "./connection.
 export { SmtError } from "./error.js";
 export { type Address, foreign, type Form, formOf, t, type Type } from "./form.js";
 export { addressBytes, addressOf, addressPrefix, addressText, Key, type Signer } from "./key.js";
-export { type Answer, type ObjectEvent, type ObjectProof, SharedObject } from "./object.js";
+export { type Answer, type ObjectEvent, type ObjectProof, type PayingOptions, SharedObject } from "./object.js";
 export { type Emitted, type Operation, type Sent } from "./operation.js";
-export { programHash } from "./registry.js";
+export { type CreateOptions, programHash } from "./registry.js";
 export { type Stream } from "./stream.js";
 export { type Signal, type WaitOptions } from "./wait.js";
 
@@ -21,6 +21,6 @@ export { type JoinOptions, Presence, type PresenceSession } from "./presence.js"
 
 export { type HistoryEntry, type IncomingOptions, type IncomingPayment } from "./history.js";
 export { Journal } from "./journal.js";
-export { type Network, type Prices, verifyGenesis } from "./network.js";
-export { type FinalPayment } from "./receipt.js";
+export { type Currency, type Network, type Prices, verifyGenesis } from "./network.js";
+export { type FinalPayment, type Refusal } from "./receipt.js";
 export { type FinishedPayment, type OpenPayment, type Payment, type PayOptions, type Stage, Wallet, type WalletOptions } from "./wallet.js";

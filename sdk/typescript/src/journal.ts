@@ -45,7 +45,7 @@ export class Journal {
     return new Journal(`IndexedDB (${database})`, (scope) => browserShelf(database, scope));
   }
 
-  /** For tests. It forgets open payments and idempotency keys when the process ends, so a retry after that pays again. */
+  /** For tests. It forgets open payments when the process ends, so a retry without an idempotency key then pays again. */
   static inMemory(): Journal {
     return new Journal(`memory (${++memories})`, memoryShelf);
   }

@@ -4,6 +4,7 @@ import { bytesToHex, concatBytes, isBytes } from "@noble/hashes/utils.js";
 import { Committee, RECORD_BYTES, REPLICAS_MAX, Succession } from "./committee.js";
 import { halves, poseidon } from "./element.js";
 import { SmtError } from "./error.js";
+import { isHistoryReceipt, readHistoryReceipt } from "./history-receipt.js";
 import { digest, little, PREFIXES } from "./key.js";
 import { bindMethods } from "./reactive.js";
 import { bytesOf, need, Reader, verifying } from "./reader.js";
@@ -17,6 +18,18 @@ export interface Prices {
   unitPrice: bigint;
   /** Units of storage in a shard. */
   unitsMax: number;
+}
+
+/** How to show money: one `name` is `10 ** decimals` base units. */
+export interface Currency {
+  name: string;
+  decimals: number;
+}
+
+function readCurrency(reader: Reader): Currency {
+  const [name, decimals] = [String.fromCharCode(...reader.list(12, () => reader.number(1))), reader.number(1)];
+  need(/^[A-Za-z]+$/.test(name) && decimals <= 18, "its currency is invalid");
+  return { name, decimals };
 }
 
 const DEVELOPMENT_NUMBERS = 2 ** 31;
@@ -38,6 +51,8 @@ export class Network {
   readonly level: number;
   /** Absent if payments and storage are free. */
   readonly prices?: Prices;
+  /** Absent if the genesis gives money no name. Amounts in this library are always base units. */
+  readonly currency?: Currency;
   /** What each payment costs beside its amount. */
   readonly fee: bigint;
   /** Whether nothing that is signed for it can be valid in a test network or a network of value. */
@@ -85,8 +100,12 @@ export class Network {
     if (reader.number(1) === 1) this.prices = { fee: reader.u64(), unitPrice: reader.u64(), unitsMax: reader.number(4) };
     this.fee = this.prices?.fee ?? 0n;
     skipAddresses();
-    this.isClosed = !reader.isAtEnd;
-    need(!this.isClosed || reader.number(1) === 1, "it has more than it should");
+    const nextTag = () => (reader.isAtEnd ? undefined : reader.number(1));
+    const first = nextTag();
+    this.isClosed = first === 1;
+    const tag = this.isClosed ? nextTag() : first;
+    need(tag === undefined || tag === 2, "it has more than it should");
+    if (tag === 2) this.currency = readCurrency(reader);
     reader.end();
 
     const supply = balances.reduce((sum, balance) => sum + balance, 0n);
@@ -97,10 +116,14 @@ export class Network {
 
   /**
    * Verifies a receipt (bytes or hex) without any node, and returns the payment that it proves. Check its payee, amount and memo yourself.
+   * It also takes the history receipt of an object's payment, or of its reply, which has `answer` or `refusal`.
    * Throws `bad_receipt`. Cost: some 10 ms; with hand-overs some 100 ms once, and 20 ms for each new one.
    */
   verifyReceipt(receipt: Uint8Array | string): FinalPayment {
-    return verifying("bad_receipt", "the receipt proves nothing", () => readReceipt(isBytes(receipt) ? receipt : bytesOf(receipt), this));
+    return verifying("bad_receipt", "the receipt proves nothing", () => {
+      const bytes = isBytes(receipt) ? receipt : bytesOf(receipt);
+      return isHistoryReceipt(bytes) ? readHistoryReceipt(bytes, this) : readReceipt(bytes, this);
+    });
   }
 
   /** The known committees of the shard with this index. @internal */

@@ -10,11 +10,13 @@ import { addressBytes, addressPrefix, publicKeyOf, type Signer } from "./key.js"
 import { type LoginOptions } from "./login.js";
 import { type Operation, readOperation, readOutcome } from "./operation.js";
 import { type Bounds } from "./overlay.js";
+import { callMemo, SENT_BYTES_MAX } from "./payment.js";
 import { bindMethods } from "./reactive.js";
 import { bytesField, textField, u64Field } from "./reply.js";
 import { OUT_OF_DATE } from "./retry.js";
 import { type Source, type Stream, streamOf } from "./stream.js";
 import { shared, type WaitOptions } from "./wait.js";
+import { Wallet } from "./wallet.js";
 
 /** The answer of a method that only reads. Each `await` reads it anew. As a stream, it gives the answer now and whenever it changes. */
 export interface Answer<T> extends Promise<T>, Stream<T> {
@@ -22,10 +24,20 @@ export interface Answer<T> extends Promise<T>, Stream<T> {
   confirmed(options?: WaitOptions): Promise<T>;
   /** The same for the same connection, object, signer, method and arguments. */
   readonly key: string;
-  /** Like `watch`, with the ordinal of each answer. @internal */
-  versions(show: (value: T, ordinal: bigint) => void, failed: (error: SmtError) => void): () => void;
+  /** Like `watch`, with the ordinal of each answer. `confirmed` gets ordinals at which the last one still holds. @internal */
+  versions(show: (value: T, ordinal: bigint) => void, failed: (error: SmtError) => void, confirmed?: (ordinal: bigint) => void): () => void;
   /** Waits for a call to succeed, and tells which ordinals of this answer include it. @internal */
   boundsOf(call: Promise<unknown>): Promise<Bounds>;
+}
+
+/** The options of a payable method. With money, `timeout` is 30 seconds by default. */
+export interface PayingOptions extends WaitOptions {
+  /** The money that the call carries. Without it, or with 0, the call is an ordinary one. */
+  pay?: bigint | undefined;
+  /** As in `Wallet.pay`. A call without money cannot honour one, so it fails with `amount_zero`. */
+  idempotencyKey?: string | undefined;
+  /** As in `Wallet.pay`. */
+  idempotencyPeriod?: number | undefined;
 }
 
 /** What a client is made of. It has no such members, because their names would be lost to programs. @internal */
@@ -105,6 +117,25 @@ export class SharedObject {
     return made;
   }
 
+  /**
+   * Calls a payable method. With money the call is a payment of the signer, so it follows the rules of `Wallet.pay`, and its answer or refusal
+   * is verified. It is stored in the connection's `Journal`, or else in the default one.
+   */
+  changePaying<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options: PayingOptions = {}): Promise<T> {
+    const { pay = 0n, idempotencyKey, idempotencyPeriod, timeout, signal } = options;
+    if (pay === 0n && idempotencyKey === undefined) return this.change(method, form, values, returns, options);
+    const make = async () => {
+      const args = this.#encode(method, form, values).arguments;
+      if (args.length > SENT_BYTES_MAX) {
+        throw new SmtError("invalid_value", `the arguments have ${args.length} bytes; a call with money has at most ${SENT_BYTES_MAX}`);
+      }
+      const wallet = new Wallet(this.#connection, signerOf(partsOf(this)), this.#connection.paymentJournal());
+      const { id, answer } = await wallet.pay(this.#address, pay, { memo: callMemo(method, args), idempotencyKey, idempotencyPeriod, timeout, signal });
+      return this.#decode(returns, answer!, { id });
+    };
+    return make();
+  }
+
   /** Calls a method that only reads. `options` apply to reading it once. */
   ask<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Answer<T> {
     const request = () => ({ method, arguments: bytesToHex(this.#encode(method, form, values).arguments) });
@@ -124,9 +155,9 @@ export class SharedObject {
           return String(error);
         }
       },
-      versions: (show, failed) => {
+      versions: (show, failed, confirmed) => {
         try {
-          return this.#answers(request(), returns)(show, failed);
+          return this.#answers(request(), returns)(show, failed, confirmed);
         } catch (error) {
           const timer = setTimeout(() => failed(error as SmtError));
           return () => clearTimeout(timer);
@@ -211,7 +242,7 @@ export class SharedObject {
 
   #answers<T>(request: object, form: Form<T>): Answer<T>["versions"] {
     const [calls, address] = [this.#connection.calls(), this.#address];
-    return (show, failed) => {
+    return (show, failed, confirmed) => {
       let last: string | Uint8Array | undefined;
       let oldest = 0n;
       // If this fails, the watch stays behind and tries again.
@@ -220,13 +251,17 @@ export class SharedObject {
         oldest = calls.newest(address);
         return { topic: "answer", address, ...request, patches: true };
       };
-      const event = (event: unknown) => {
+      const check = (event: unknown) => {
         const [ordinal, outcome] = [u64Field(event, "ordinal"), readOutcome(event)];
         // Merely waiting for this replica's next event is not enough: if the answer has changed and changed back since, none comes.
         if (ordinal < oldest) {
           void doubt();
           throw new SmtError("behind", "this replica is behind what the connection has seen", true);
         }
+        return { ordinal, outcome };
+      };
+      const event = (event: unknown) => {
+        const { ordinal, outcome } = check(event);
         calls.saw(address, ordinal);
         const now = "error" in outcome ? `${outcome.error.kind}: ${outcome.error.message}` : outcome.answer;
         if (typeof now === "object" && typeof last === "object" ? equalBytes(now, last) : now === last) return;
@@ -239,7 +274,7 @@ export class SharedObject {
         last = undefined;
         failed(error);
       };
-      return this.#connection.subscribe(start, event, interrupted, this.#login);
+      return this.#connection.follow({ request: start, event, failed: interrupted, login: this.#login, check, confirmed });
     };
   }
 

@@ -7,8 +7,11 @@ import { bytesField, listField, textField, u32Field, u64Field } from "./reply.js
 export interface Operation {
   id: string;
   ordinal: bigint;
-  /** What has caused it. */
-  origin: "signed" | "payment" | "message" | "schedule";
+  /**
+   * What has caused it. `message` is a call by an object, or a key's call with money. `reply` answers a message of this object. `call` is
+   * an operation of another object that has called this one: it has only this object's events, and neither arguments nor an answer.
+   */
+  origin: "signed" | "payment" | "message" | "reply" | "call" | "schedule";
   /** The signer, the payer or the sender of the message. For a scheduled call, the object itself. */
   caller: Address;
   /** Its number in its lane, or in the object's queue if nobody has signed it. */
@@ -18,7 +21,7 @@ export interface Operation {
   arguments: Uint8Array;
   /** Milliseconds since 1970. */
   time: number;
-  /** Amount of the payment that has caused it; otherwise 0. */
+  /** The money that came with it, or 0. */
   amount: bigint;
   answer?: Uint8Array;
   error?: SmtError;
@@ -40,19 +43,21 @@ export interface Emitted {
   bytes: Uint8Array;
 }
 
-/** A payment or message of an object. */
+/** A payment, message or reply of an object. */
 export interface Sent {
   /** Its id in account histories. */
   id: string;
   from: Address;
   to: Address;
-  /** 0 for a message. */
+  /** 0 if it carries no money. */
   amount: bigint;
   /** The method that a message calls. */
   method?: number;
+  /** It answers a payment or message that the object has received. */
+  reply: boolean;
 }
 
-const ORIGINS = ["signed", "payment", "message", "schedule"];
+const ORIGINS = ["signed", "payment", "message", "reply", "call", "schedule"];
 
 /** Throws `bad_reply` if the record is malformed. */
 export function readOperation(record: any): Operation {
@@ -99,5 +104,6 @@ function readSent(sent: any): Sent {
     to: textField(sent, "to"),
     amount: u64Field(sent, "amount"),
     ...(sent.method !== undefined && { method: u32Field(sent, "method") }),
+    reply: sent.reply === true,
   };
 }

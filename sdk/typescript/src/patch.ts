@@ -2,6 +2,7 @@
 
 const [COPY, INSERT] = [0, 1];
 const HEAD_BYTES = 16;
+const MORE = 1n << 63n;
 const ANSWER_BYTES_MAX = 256 << 10;
 /** No patch is longer than one that inserts the longest answer. */
 const PATCH_BYTES_MAX = ANSWER_BYTES_MAX + 5;
@@ -10,6 +11,8 @@ export interface Frame {
   subscription: string;
   ordinal: string;
   patch: Uint8Array;
+  /** The next notification belongs to the same change. */
+  more: boolean;
 }
 
 const viewOf = (bytes: Uint8Array) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -18,7 +21,8 @@ const viewOf = (bytes: Uint8Array) => new DataView(bytes.buffer, bytes.byteOffse
 export function readFrame(message: Uint8Array): Frame | undefined {
   if (message.length < HEAD_BYTES || message.length > HEAD_BYTES + PATCH_BYTES_MAX) return undefined;
   const view = viewOf(message);
-  return { subscription: String(view.getBigUint64(0)), ordinal: String(view.getBigUint64(8)), patch: message.subarray(HEAD_BYTES) };
+  const first = view.getBigUint64(0);
+  return { subscription: String(first % MORE), ordinal: String(view.getBigUint64(8)), patch: message.subarray(HEAD_BYTES), more: first >= MORE };
 }
 
 /** The answer that `patch` makes of `old`. Throws if the patch is malformed, or the answer would be longer than any getter's. */

@@ -3,13 +3,17 @@
 // | name | text |
 // | --- | --- |
 // | `payment-N` | the signed payment, its idempotency key, and the numbers of the earlier entries that were open then |
-// | `key-HASH` | the number of the entry with this idempotency key; stored before the next entry |
+// | `key-HASH` | the number of the entry with this idempotency key; stored before the next entry. If that is void, the next is in `key-HASH-1`, and so on |
 // | `outcome-N` | its verified receipt, or `void` if a seq proof shows that something else took its seq |
+// | `reply-N` | if it is to an object: the verified history receipt of the reply |
 // | `reported-N` | which function has given the outcome to its caller |
+// | `searched` | what searches for idempotency keys have proven about the account's seqs; the only text that is replaced |
 //
 // Entries are numbered from 0 without gaps, and their seqs ascend. A writer reads the last entry, decides, and adds the next one if that
 // is absent. So it has seen every earlier seq and key, whether or not it has a lock. Entries named by seq would not give that: two
 // processes with different account proofs could store one key at two seqs. Locks only spare work and tell who is alive.
+//
+// A payment that another device has made with a key is outside this order: it has the number −1 − seq, and only its key leads to it.
 import { blake3 } from "@noble/hashes/blake3.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { readPayment, type SignedPayment } from "./payment.js";
@@ -53,11 +57,43 @@ export class PaymentLog {
     return count === 0 ? undefined : this.#entry(count - 1);
   }
 
-  /** The entry with this idempotency key, among those up to `last`. */
+  /** The entry with this idempotency key that is not void, among those up to `last`. */
   async withKey(key: string, last: Entry | undefined): Promise<Entry | undefined> {
-    if (last?.key === key) return last;
-    const number = await this.#shelf.get(keyName(key));
-    return number === undefined ? undefined : this.#entry(Number(number));
+    if (last?.key === key && (await this.outcome(last)) !== VOID) return last;
+    const { number } = await this.#placeOf(key);
+    return number === undefined ? undefined : this.#entry(number);
+  }
+
+  /** The entry with this seq, among those up to `last`. Cost: one read if no seq between the two was used elsewhere, otherwise log n. */
+  async withSeq(seq: bigint, last: Entry | undefined): Promise<Entry | undefined> {
+    if (!last || last.payment.seq <= seq) return last?.payment.seq === seq ? last : undefined;
+    let [low, high] = [Math.max(0, last.number - Number(last.payment.seq - seq)), last.number];
+    for (let number = low; low < high; number = Math.floor((low + high) / 2)) {
+      const entry = await this.#entry(number);
+      if (entry.payment.seq === seq) return entry;
+      if (entry.payment.seq < seq) low = number + 1;
+      else high = number;
+    }
+    return undefined;
+  }
+
+  /** Stores a payment that another device has made with this key, and its verified receipt. */
+  async adopt(payment: SignedPayment, key: string, receipt: string): Promise<Entry> {
+    const entry = { number: -1 - Number(payment.seq), payment, key, open: [] };
+    await this.#add(entry);
+    await this.conclude(entry, receipt);
+    await this.#shelf.add((await this.#placeOf(key)).name, String(entry.number));
+    return entry;
+  }
+
+  searched(): Promise<string | undefined> {
+    return this.#shelf.get("searched");
+  }
+
+  /** Any writer's text is true, and losing it only costs a longer search. */
+  async keepSearched(text: string): Promise<void> {
+    await this.#shelf.remove("searched");
+    await this.#shelf.add("searched", text);
   }
 
   /** The entries up to `last` whose outcome no caller has received, by seq. */
@@ -70,10 +106,10 @@ export class PaymentLog {
   }
 
   /** Stores the entry after `last` durably. Returns `false` if another writer has been faster. */
-  async append(last: Entry | undefined, { number, payment, key, open }: Entry): Promise<boolean> {
-    if (last?.key !== undefined) await this.#shelf.add(keyName(last.key), String(last.number));
+  async append(last: Entry | undefined, entry: Entry): Promise<boolean> {
+    if (last?.key !== undefined) await this.#shelf.add((await this.#placeOf(last.key, last.number)).name, String(last.number));
     else if (last) await this.sync();
-    return this.#shelf.add(`payment-${number}`, JSON.stringify({ payment: bytesToHex(payment.bytes), id: bytesToHex(payment.id), key, open }));
+    return this.#add(entry);
   }
 
   /** To be called before an entry of another writer leaves the process. */
@@ -82,13 +118,23 @@ export class PaymentLog {
   }
 
   /** A receipt in hex, `VOID`, or nothing yet. */
-  outcome({ number }: Entry): Promise<string | undefined> {
+  outcome({ number }: Pick<Entry, "number">): Promise<string | undefined> {
     return this.#shelf.get(`outcome-${number}`);
   }
 
   /** Stores an outcome that the caller has verified. */
   async conclude({ number }: Entry, outcome: string): Promise<void> {
     await this.#shelf.add(`outcome-${number}`, outcome);
+  }
+
+  /** The history receipt of the object's reply in hex, or nothing yet. */
+  reply({ number }: Entry): Promise<string | undefined> {
+    return this.#shelf.get(`reply-${number}`);
+  }
+
+  /** Stores a reply that the caller has verified, because nodes delete it after a while. */
+  async keepReply({ number }: Entry, receipt: string): Promise<void> {
+    await this.#shelf.add(`reply-${number}`, receipt);
   }
 
   async reporter({ number }: Pick<Entry, "number">): Promise<Reporter | undefined> {
@@ -118,6 +164,21 @@ export class PaymentLog {
       const release = await this.#shelf.tryLock("turn");
       if (release) return work().finally(release);
       await until(sleep(LOCK_PAUSE_MS * (0.5 + Math.random())));
+    }
+  }
+
+  #add({ number, payment, key, open }: Entry): Promise<boolean> {
+    return this.#shelf.add(`payment-${number}`, JSON.stringify({ payment: bytesToHex(payment.bytes), id: bytesToHex(payment.id), key, open }));
+  }
+
+  /** The first name of an idempotency key that is absent, has the number `own`, or has an entry that is not void. */
+  async #placeOf(key: string, own?: number): Promise<{ name: string; number?: number }> {
+    for (let voids = 0; ; voids++) {
+      const name = voids === 0 ? keyName(key) : `${keyName(key)}-${voids}`;
+      const text = await this.#shelf.get(name);
+      if (text === undefined) return { name };
+      const number = Number(text);
+      if (number === own || (await this.outcome({ number })) !== VOID) return { name, number };
     }
   }
 

@@ -37,30 +37,34 @@ export function provenEntry(proof: Uint8Array, header: State, object: Uint8Array
 /** The id of the payment that has consumed a seq of the account, or nothing if the seq was skipped without one. */
 export function provenConsumer(proof: Uint8Array, header: State, address: Uint8Array, seq: bigint): Uint8Array | undefined {
   const reader = new Reader(proof);
-  const { history } = readState(reader, header);
-  const [epoch, count, transactions] = [reader.u64(), reader.take(4), reader.take(32)];
-  const [inclusion, path] = [reader.take(reader.number(4)), reader.take(reader.number(4))];
+  const value = readSlotProof(reader, header).valueOf(digest("smt 2026-11-20 transaction key", concatBytes(address, little(8, seq))));
   reader.end();
-
-  const entry = digest("smt 2026-11-20 epoch transactions", concatBytes(little(8, epoch), transactions, count));
-  const root = historyRoot(inclusion, entry, epoch - 1n, header.epoch);
-  need(equalBytes(digest("smt 2026-11-20 history root", concatBytes(little(8, header.epoch), root)), history), "it is of another history");
-
-  const key = digest("smt 2026-11-20 transaction key", concatBytes(address, little(8, seq)));
-  const value = provenValue(path, { hash: transactions, sum: 0n, depth: 0 }, key);
   need(value, "its epoch has not consumed the seq");
   if (value.length === 1 && value[0] === 1) return undefined;
   need(value.length === 33 && value[0] === 0, "what has consumed the seq is malformed");
   return value.subarray(1);
 }
 
+/** Reads a seq proof, and checks that its cut is in the header's history. `valueOf` follows its path in that cut's transaction trie. */
+export function readSlotProof(reader: Reader, header: State): { epoch: bigint; valueOf(key: Uint8Array): Uint8Array | undefined } {
+  const { history } = readState(reader, header);
+  const [epoch, count, transactions] = [reader.u64(), reader.take(4), reader.take(32)];
+  const [inclusion, path] = [reader.take(reader.number(4)), reader.take(reader.number(4))];
+
+  const entry = digest("smt 2026-11-20 epoch transactions", concatBytes(little(8, epoch), transactions, count));
+  const root = historyRoot(inclusion, entry, epoch - 1n, header.epoch);
+  need(equalBytes(digest("smt 2026-11-20 history root", concatBytes(little(8, header.epoch), root)), history), "it is of another history");
+  return { epoch, valueOf: (key) => provenValue(path, { hash: transactions, sum: 0n, depth: 0 }, key) };
+}
+
 /** The parts of a shard's state, with which every proof begins. */
 function readState(reader: Reader, { stateRoot }: State) {
+  const start = reader.at;
   const [accounts, supply] = [reader.take(32), reader.u64()];
   reader.take(32 + 32);
   const [history, objects] = [reader.take(32), reader.take(32)];
   reader.take(40);
-  need(equalBytes(digest("smt 2026-11-20 shard state", reader.since(0)), stateRoot), "it is of another state than its header");
+  need(equalBytes(digest("smt 2026-11-20 shard state", reader.since(start)), stateRoot), "it is of another state than its header");
   return { accounts, supply, history, objects };
 }
 

@@ -48,6 +48,13 @@ export class Reader {
     return bytesToNumberLE(this.take(8));
   }
 
+  /** A length (u32) of at most `lengthMax`, and a copy of that many bytes. */
+  sized(lengthMax: number): Uint8Array {
+    const length = this.number(4);
+    need(length <= lengthMax, "a field is too long");
+    return Uint8Array.from(this.take(length));
+  }
+
   /** A count (u32) of at most `countMax`, and that many items. */
   list<T>(countMax: number, item: () => T): T[] {
     const count = this.number(4);

@@ -19,7 +19,7 @@ export interface FinalPayment {
   memoText: string;
   /** The payment's number among those of its payer. */
   seq: bigint;
-  /** The payment is in this epoch's state of its shard at the latest. */
+  /** The payment is in this epoch's state of the signers' shard at the latest. */
   epoch: bigint;
   /** The receipt, in hex. Two receipts of one payment can have different signers. */
   receipt: string;
@@ -27,6 +27,17 @@ export interface FinalPayment {
   signers: number[];
   /** The first epoch of the committee that signed, and its last one if it has closed. The keys of a closed committee may have leaked since. */
   served: { since: bigint; until?: bigint };
+  /** The answer of an object, in CBOR. `pay` sets it once the object has accepted the payment. A verified receipt has it if it is that of the reply. */
+  answer?: Uint8Array;
+  /** Only in the receipt of a reply: the object has refused a payment, and this credit returns the money. */
+  refusal?: Refusal;
+}
+
+/** Why an object has refused a payment. */
+export interface Refusal {
+  /** The program's word, or one of the network, such as `not_payable`. */
+  kind: string;
+  text: string;
 }
 
 /** What a receipt is verified against. @internal */

@@ -1,15 +1,21 @@
-// Publishes programs and creates objects: "The registry" in `docs/reference/formats.md`.
+// Publishes programs, creates objects and hands them over: "The registry" in `docs/reference/formats.md`.
 import { bytesToHex, concatBytes, isBytes } from "@noble/hashes/utils.js";
 import { decode, encode, type Plain } from "./cbor.js";
+import { shardOf } from "./committee.js";
 import { type Connection } from "./connection.js";
 import { badReply, SmtError } from "./error.js";
 import { type Address } from "./form.js";
-import { addressText, digest, hex32, little, type Signer } from "./key.js";
+import { addressBytes, addressText, digest, hex32, little, type Signer } from "./key.js";
 import { unsigned } from "./object.js";
 import { bytesField, textField } from "./reply.js";
 import { overall, type WaitOptions } from "./wait.js";
 
-const [UPLOAD, PUBLISH, CREATE] = [1, 2, 3];
+export interface CreateOptions extends WaitOptions {
+  /** The new object joins the family of this address, so it can `call` the objects there. The program must be published in that shard. */
+  near?: Address | undefined;
+}
+
+const [UPLOAD, PUBLISH, CREATE, HAND_OVER] = [1, 2, 3, 12];
 const MODULE_BYTES_MAX = 512 << 10;
 const PART_BYTES = 64_000;
 const FUEL = 60_000_000;
@@ -33,15 +39,24 @@ export async function publish(connection: Connection, module: Uint8Array, signer
 }
 
 /** See `Connection.create`. @internal */
-export async function create(connection: Connection, program: string, signer: Signer, init: (prefix: string) => Plain[], options?: WaitOptions): Promise<Address> {
+export async function create(connection: Connection, program: string, signer: Signer, init: (prefix: string) => Plain[], options?: CreateOptions): Promise<Address> {
   const [name, wait] = [hex32(program, "a program's hash"), overall(options)];
   const { address_prefix } = await connection.network(wait);
-  const call = await registryOf(connection, signer, wait);
+  const near = options?.near === undefined ? undefined : addressBytes(options.near, address_prefix);
+  const call = await registryOf(connection, signer, wait, near);
   const values = init(address_prefix);
-  const answer = await call(CREATE, name, ...(values.length > 0 ? [encode(values)] : []));
+  const answer = await call(CREATE, name, ...(near || values.length > 0 ? [encode(values)] : []), ...(near ? [near] : []));
   // A byte string of 32 bytes.
   if (answer.length !== 34 || answer[0] !== 0x58 || answer[1] !== 32) throw new SmtError("unexpected_answer", "the registry has answered no address");
   return addressText(decode(answer) as Uint8Array, address_prefix);
+}
+
+/** See `Connection.handOver`. @internal */
+export async function handOver(connection: Connection, object: Address, owner: Address, signer: Signer, options?: WaitOptions): Promise<void> {
+  const wait = overall(options);
+  const { address_prefix } = await connection.network(wait);
+  const values = [addressBytes(object, address_prefix), addressBytes(owner, address_prefix)];
+  await (await registryOf(connection, signer, wait, values[0]))(HAND_OVER, ...values);
 }
 
 function isPublished(connection: Connection, program: string, options: WaitOptions): Promise<boolean> {
@@ -55,10 +70,14 @@ function isPublished(connection: Connection, program: string, options: WaitOptio
   }, options);
 }
 
-/** A function that calls the registry of the endpoint's shard. The address is computed here, or an endpoint could have any object called. */
-async function registryOf(connection: Connection, signer: Signer, options: WaitOptions) {
+/**
+ * A function that calls the registry in the shard of `beside`, or else in that of the endpoint. The address is computed here, or an endpoint
+ * could have any object called.
+ */
+async function registryOf(connection: Connection, signer: Signer, options: WaitOptions, beside?: Uint8Array) {
   const { level, address_prefix } = await connection.network(options);
   const shard = await connection.repeat(async () => {
+    if (beside) return shardOf(beside, level);
     const info = await connection.call("smt_nodeInfo");
     const trits = level === 0 ? [] : textField(info, "shard").split(".");
     if (trits.length !== level || !trits.every((trit) => /^[012]$/.test(trit))) throw badReply("it names no shard of this network");
@@ -82,7 +101,6 @@ function registryAddress(level: number, shard: number): Uint8Array {
   for (let [number, found] = [0, 0]; ; number++) {
     const half = digest("smt 2026-12-22 built-in object", concatBytes(little(1, level), little(4, shard), little(4, number))).subarray(0, 16);
     const address = concatBytes(half, half.map((byte) => ~byte));
-    const home = (BigInt(`0x${bytesToHex(address)}`) * 3n ** BigInt(level)) >> 256n;
-    if (home === BigInt(shard) && ++found === 2) return address;
+    if (shardOf(address, level) === shard && ++found === 2) return address;
   }
 }

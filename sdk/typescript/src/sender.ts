@@ -13,12 +13,14 @@ import type { Address } from "./form.js";
 import type { Journal } from "./journal.js";
 import { addressText } from "./key.js";
 import type { Network } from "./network.js";
+import { fetchReply, verifyReply } from "./outcome.js";
 import { accountOf, type SignedPayment } from "./payment.js";
 import { type Entry, PaymentLog, VOID } from "./payment-log.js";
 import { provenAccount, provenConsumer } from "./proof.js";
 import { bytesOf, isHex, need, verifying } from "./reader.js";
 import type { FinalPayment } from "./receipt.js";
 import { u64Field } from "./reply.js";
+import { type Found, Search } from "./search.js";
 import type { Deadline } from "./wait.js";
 
 /** What has become of a payment, with proof. */
@@ -73,11 +75,25 @@ export class Sender {
     return account;
   }
 
+  /** The payment with this nonce that another device has made below the seq `next`. Throws `outcome_unknown` if the search is incomplete. */
+  search(last: Entry | undefined, next: bigint, nonce: Uint8Array, periodMs: number, deadline: Deadline): Promise<Found | undefined> {
+    return new Search(this.#connection, this.network, this.#certifier, this.log, last, this.#account, deadline).find(next, nonce, periodMs);
+  }
+
   /** Sends an entry's bytes until its outcome is proven, and stores that. Any error leaves it open. */
   async settle(entry: Entry, deadline: Deadline): Promise<Outcome> {
     const outcome = (await this.#stored(entry)) ?? (await this.#connection.repeat(() => this.#submit(entry, deadline).catch(distrust), deadline));
     await this.#store(entry, outcome);
     return outcome;
+  }
+
+  /** Waits for the object's reply to an entry's final payment, and stores it. */
+  async reply(entry: Entry, payment: FinalPayment, deadline: Deadline): Promise<FinalPayment> {
+    const stored = await this.log.reply(entry);
+    if (stored) return verifying("store", `the reply to entry ${entry.number} of the journal is damaged`, () => verifyReply(this.network, payment, stored));
+    const reply = await fetchReply(this.#connection, this.network, payment, deadline);
+    await this.log.keepReply(entry, reply.receipt);
+    return reply;
   }
 
   /** Gets an earlier payment out of the way. If nodes have deleted its outcome it stays open, but need not block the account for ever. */

@@ -7,16 +7,18 @@ import { type Address, t } from "./form.js";
 import type { HistoryEntry, IncomingOptions, IncomingPayment } from "./history.js";
 import { Journal } from "./journal.js";
 import { addressBytes, addressText, publicKeyOf, type Signer, signRecord } from "./key.js";
-import { accountOf, MEMO_BYTES_MAX, memoTextOf, PAYMENT_CONTEXT, paymentRecord, readPayment, type Terms } from "./payment.js";
+import { fetchReply, withReply } from "./outcome.js";
+import { accountOf, isObject, memoBytesMax, memoTextOf, PAYMENT_CONTEXT, paymentRecord, readPayment, type Terms } from "./payment.js";
 import { type Entry, VOID } from "./payment-log.js";
 import { bindMethods } from "./reactive.js";
 import { isHex, Reader } from "./reader.js";
 import type { FinalPayment } from "./receipt.js";
+import { IDEMPOTENCY_PERIOD_MS, nonceOf } from "./search.js";
 import { type Outcome, Sender } from "./sender.js";
 import type { Release } from "./shelf.js";
 import { Deadline, type WaitOptions } from "./wait.js";
 
-/** Stages that a payment can be awaited at. It is paid at `final`; its payee can spend it at `credited`. */
+/** Stages that a payment can be awaited at. It has left the account at `final`; its payee can spend it at `credited`. */
 export type Stage = "final" | "snapshotted" | "credited";
 
 export interface WalletOptions {
@@ -28,20 +30,24 @@ export interface WalletOptions {
 export interface PayOptions extends WaitOptions {
   /** At most 64 bytes. Everybody can read it. */
   memo?: string | Uint8Array;
-  /** Names this purchase, in 1 to 255 bytes. Every call with it gives the same payment, in any tab or process with the same journal. */
+  /** Names this purchase, in 1 to 255 bytes. Every call with it gives the same payment, also on other devices. Others can confirm a guess of it. */
   idempotencyKey?: string;
-  /** By default `final`. */
+  /** How far back to search for a payment that another device has made with that key, in milliseconds. By default 24 hours; 0 turns the search off. */
+  idempotencyPeriod?: number;
+  /** By default `final` if the payee is a key. A payment to an object waits for the object's outcome, unless this is `final`. */
   wait?: Stage;
 }
 
 /** A payment of this wallet whose receipt has been verified. */
 export interface Payment extends FinalPayment {
-  /** The stage that was awaited. Only `final` is proven; the later ones are the endpoint's word. */
+  /** The stage that was awaited. `final` is proven, and so is `credited` for an object; otherwise it is the endpoint's word. */
   stage: Stage;
+  /** The history receipt of the object's reply in hex, which proves `answer`. */
+  replyReceipt?: string;
   /** The signed payment, in hex. */
   bytes: string;
   idempotencyKey?: string;
-  /** An earlier call has signed it. */
+  /** An earlier call has signed it, perhaps on another device. */
   replayed: boolean;
 }
 
@@ -131,26 +137,33 @@ export class Wallet {
    * that one is continued, with `replayed`.
    *
    * After the error `outcome_unknown` the payment may still happen: call again with the same values. After `paid` it is final, but has
-   * not reached `wait`. After `void` nothing was paid. After any other error this call has signed nothing.
+   * not reached `wait`. After `void` nothing was paid. After any other error this call has signed nothing that can be paid.
+   *
+   * With an idempotency key there is no `void`: the call searches for the key again, and signs at the next seq. If that search is
+   * incomplete, it signs nothing and fails with `outcome_unknown`.
+   *
+   * A payment to an object returns with the object's verified `answer`. If the object refuses it, the error has `refused` set, and the money
+   * is on its way back.
    */
   async pay(payee: Address, amount: bigint, options: PayOptions = {}): Promise<Payment> {
-    const { memo, key, wait } = checked(amount, options);
-    addressBytes(payee);
+    const { memo, key, periodMs, wait } = checked(payee, amount, options);
     const deadline = new Deadline(options);
     const sender = await this.#open(deadline);
     const terms = { payee: addressBytes(payee, sender.network.address_prefix), amount, memo };
     if (equalBytes(terms.payee, accountOf(this.#publicKey))) throw new SmtError("self_payment", "payer and payee are one account");
 
     for (;;) {
-      const { chosen, outcome } = await this.#send(sender, terms, key, deadline);
+      const { chosen, outcome } = await this.#send(sender, terms, key, periodMs, deadline);
       const { entry, replayed, release } = chosen;
       try {
-        const result = outcome === VOID ? voided(entry) : await this.#await(paymentOf(entry, outcome, replayed), wait, deadline);
+        const result = outcome === VOID ? voided(entry) : await this.#await(sender, entry, paymentOf(entry, outcome, replayed), wait, deadline);
         const isFirst = await sender.log.report(entry, "pay").catch((error) => Promise.reject(unknown(entry, error)));
+        // Another device may have paid with this key at another seq, so a void payment does not end the call.
+        if (outcome === VOID && key !== undefined) continue;
         if (!isFirst && key === undefined) {
           // Only where tabs have no locks. If an equal call has taken this payment for its own, this call is still owed one.
           if ((await sender.log.reporter(entry)) === "pay") continue;
-          if (outcome !== VOID) throw paid(outcome, "`finishPayments` has returned it");
+          if (outcome !== VOID && !(result instanceof SmtError && result.refused)) throw paid(outcome, "`finishPayments` has returned it");
         }
         if (result instanceof SmtError) throw result;
         return result;
@@ -188,20 +201,24 @@ export class Wallet {
       });
       await log.sync();
       // At once, so that one whose outcome no node knows any more does not use up the time of the others.
-      const outcomes = await Promise.all(entries.map((entry) => sender.settle(entry, deadline).catch((error) => unknown(entry, error))));
+      const finish = async (entry: Entry) => {
+        const outcome = await sender.settle(entry, deadline).catch((error) => Promise.reject(unknown(entry, error)));
+        return outcome === VOID ? voided(entry) : this.#await(sender, entry, paymentOf(entry, outcome, true), usualStage(outcome.payee), deadline);
+      };
+      const outcomes = await Promise.allSettled(entries.map(finish));
 
       // Nothing is noted as reported before all are known, so that a kill during the wait loses none.
       const finished: FinishedPayment[] = [];
       for (const [at, entry] of entries.entries()) {
         const [open, outcome] = [openOf(entry, network.address_prefix), outcomes[at]!];
-        if (outcome instanceof SmtError) {
-          finished.push({ open, error: outcome });
+        if (outcome.status === "rejected") {
+          finished.push({ open, error: outcome.reason });
           continue;
         }
         const isFirst = await log.report(entry, "finishPayments").catch((error) => unknown(entry, error));
         if (isFirst instanceof SmtError) finished.push({ open, error: isFirst });
         else if (!isFirst && entry.key === undefined) continue;
-        else finished.push(outcome === VOID ? { open, error: voided(entry) } : { open, payment: paymentOf(entry, outcome, true) });
+        else finished.push(outcome.value instanceof SmtError ? { open, error: outcome.value } : { open, payment: outcome.value });
       }
       return finished;
     } finally {
@@ -209,11 +226,16 @@ export class Wallet {
     }
   }
 
-  /** Waits until the endpoint says that a payment has reached a stage. */
+  /** Waits until the endpoint says that a payment has reached a stage. For a payment to an object, it waits for the outcome as `pay` does. */
   async reach(payment: Payment, wait: Stage, options?: WaitOptions): Promise<Payment> {
     checkStage(wait);
     if (wait === "final") return payment;
     const deadline = new Deadline(options);
+    if (isObject(addressBytes(payment.payee))) {
+      const result = withReply(payment, await fetchReply(this.#connection, await this.#connection.network(deadline), payment, deadline));
+      if (result instanceof SmtError) throw result;
+      return result;
+    }
     // The answer to the same bytes is the stage that they have reached.
     const attempt = async () => {
       const { id, stage } = await this.#connection.call("smt_submitTransaction", { payment: payment.bytes, wait }, deadline);
@@ -259,7 +281,7 @@ export class Wallet {
   }
 
   /** Finds or signs the payment of a call, and gets its outcome. The caller ends the claim. */
-  async #send(sender: Sender, terms: Terms, key: string | undefined, deadline: Deadline): Promise<{ chosen: Chosen; outcome: Outcome }> {
+  async #send(sender: Sender, terms: Terms, key: string | undefined, periodMs: number, deadline: Deadline): Promise<{ chosen: Chosen; outcome: Outcome }> {
     const settle = async (chosen: Chosen) => {
       try {
         if (chosen.replayed) await sender.log.sync();
@@ -271,7 +293,7 @@ export class Wallet {
     };
     const known = key !== undefined && (await this.#earlier(sender, await sender.log.last(), terms, key));
     if (known) return settle(known);
-    return this.#inLine(sender, deadline, async () => settle(await this.#inTurn(sender, deadline, () => this.#choose(sender, terms, key, deadline))));
+    return this.#inLine(sender, deadline, async () => settle(await this.#inTurn(sender, deadline, () => this.#choose(sender, terms, key, periodMs, deadline))));
   }
 
   #inTurn<T>({ log }: Sender, deadline: Deadline, work: () => Promise<T>): Promise<T> {
@@ -292,8 +314,11 @@ export class Wallet {
   async #earlier({ log }: Sender, last: Entry | undefined, terms: Terms, key: string | undefined): Promise<Chosen | undefined> {
     if (key !== undefined) {
       const entry = await log.withKey(key, last);
-      if (!entry || hasTerms(entry, terms)) return entry && { entry, replayed: true };
-      throw new SmtError("idempotency_mismatch", "this idempotency key belongs to a payment with another payee, amount or memo", false, detailsOf(entry));
+      if (entry && !hasTerms(entry, terms)) throw mismatch(entry);
+      if (entry) return { entry, replayed: true };
+      // What is still open under this key is void, and this call replaces it.
+      for (const open of await log.open(last)) if (open.key === key) await log.report(open, "pay");
+      return undefined;
     }
     for (const entry of await log.open(last)) {
       const release = entry.key === undefined && hasTerms(entry, terms) && (await log.claim(entry));
@@ -303,7 +328,7 @@ export class Wallet {
   }
 
   /** Continues an earlier payment, or signs and stores a new one. */
-  async #choose(sender: Sender, terms: Terms, key: string | undefined, deadline: Deadline): Promise<Chosen> {
+  async #choose(sender: Sender, terms: Terms, key: string | undefined, periodMs: number, deadline: Deadline): Promise<Chosen> {
     const { log, network } = sender;
     for (;;) {
       const last = await log.last();
@@ -312,10 +337,16 @@ export class Wallet {
 
       const { balance, nextSeq } = await sender.prepare(last, deadline);
       if ((await log.last())?.number !== last?.number) continue;
+      const nonce = key === undefined ? undefined : nonceOf(this.#publicKey, key);
+      const found = nonce && periodMs > 0 && (await sender.search(last, nextSeq, nonce, periodMs, deadline));
+      if (found) {
+        if (!hasTerms(found, terms)) throw mismatch({ ...found, key });
+        return { entry: await log.adopt(found.payment, key!, found.receipt), replayed: true };
+      }
       if (balance < terms.amount + network.fee) {
         throw new SmtError("insufficient_funds", `the account has ${balance}, the payment needs ${terms.amount} and a fee of ${network.fee}`);
       }
-      const record = paymentRecord(network.network, this.#publicKey, nextSeq, terms);
+      const record = paymentRecord(network.network, this.#publicKey, nextSeq, terms, nonce);
       deadline.check();
       const payment = readPayment(new Reader(await this.#connection.until(signRecord(this.#signer, PAYMENT_CONTEXT, record), deadline)));
       const open = (await log.open(last)).map(({ number }) => number);
@@ -336,40 +367,48 @@ export class Wallet {
     }
   }
 
-  /** The payment once it has reached `wait`, or the error `paid`. */
-  #await(payment: Payment, wait: Stage, deadline: Deadline): Promise<Payment | SmtError> {
+  /** The payment once it has reached `wait`, the error `paid`, or an object's refusal. It throws if the payment must stay open. */
+  async #await(sender: Sender, entry: Entry, payment: Payment, wait: Stage, deadline: Deadline): Promise<Payment | SmtError> {
+    if (wait !== "final" && isObject(entry.payment.payee)) {
+      return withReply(payment, await sender.reply(entry, payment, deadline).catch((error) => Promise.reject(unknown(entry, error))));
+    }
     return this.reach(payment, wait, deadline).catch(({ message }) => paid(payment, `waiting until it is ${wait} has failed: ${message}`));
   }
 }
 
 /** Refuses what a node would refuse for its form, because a signed payment stays open until a proof ends it. */
-function checked(amount: bigint, options: PayOptions): { memo: Uint8Array; key?: string; wait: Stage } {
+function checked(payee: Address, amount: bigint, options: PayOptions): { memo: Uint8Array; key?: string; periodMs: number; wait: Stage } {
   if (typeof options !== "object" || options === null || isBytes(options)) {
     throw new SmtError("invalid_value", "the third argument of `pay` has options, such as `{ memo }`");
   }
-  const { memo: given = "", idempotencyKey: key, wait = "final" } = options;
+  const { memo: given = "", idempotencyKey: key, idempotencyPeriod: periodMs = IDEMPOTENCY_PERIOD_MS, wait = usualStage(payee) } = options;
   t.u64.write(amount, "");
   if (amount === 0n) throw new SmtError("amount_zero", "the amount is 0");
   if (typeof given !== "string" && !isBytes(given)) throw new SmtError("invalid_value", "a memo is a text or a Uint8Array");
   const memo = typeof given === "string" ? utf8ToBytes(given) : Uint8Array.from(given);
-  if (memo.length > MEMO_BYTES_MAX) throw new SmtError("memo_too_long", `a memo has at most ${MEMO_BYTES_MAX} bytes, not ${memo.length}`);
+  const bytesMax = memoBytesMax(addressBytes(payee), memo);
+  if (memo.length > bytesMax) throw new SmtError("memo_too_long", `a memo has at most ${bytesMax} bytes, not ${memo.length}`);
   // Keys that differ only in lone surrogates would have the same bytes.
   const isKey = typeof key === "string" && key !== "" && utf8ToBytes(key).length <= KEY_BYTES_MAX && !/\p{Surrogate}/u.test(key);
   if (key !== undefined && !isKey) throw new SmtError("invalid_value", `an idempotency key is a text of 1 to ${KEY_BYTES_MAX} bytes`);
+  if (typeof periodMs !== "number" || !(periodMs >= 0)) throw new SmtError("invalid_value", "an idempotency period is a number of milliseconds, and not negative");
   checkStage(wait);
-  return { memo, key, wait };
+  return { memo, key, periodMs, wait };
 }
+
+/** An object may still refuse a payment that is final. */
+const usualStage = (payee: Address): Stage => (isObject(addressBytes(payee)) ? "credited" : "final");
 
 function checkStage(wait: Stage): void {
   if (!Object.hasOwn(REACHED, wait)) throw new SmtError("invalid_value", 'the stage to wait for is "final", "snapshotted" or "credited"');
 }
 
-const hasTerms = ({ payment }: Entry, { payee, amount, memo }: Terms) =>
+const hasTerms = ({ payment }: Pick<Entry, "payment">, { payee, amount, memo }: Terms) =>
   equalBytes(payment.payee, payee) && payment.amount === amount && equalBytes(payment.memo, memo);
 
 const keyOf = ({ key }: Entry) => (key === undefined ? {} : { idempotencyKey: key });
 
-const detailsOf = ({ payment, key }: Entry) => ({ id: bytesToHex(payment.id), ...(key !== undefined && { idempotency_key: key }) });
+const detailsOf = ({ payment, key }: Pick<Entry, "payment" | "key">) => ({ id: bytesToHex(payment.id), ...(key !== undefined && { idempotency_key: key }) });
 
 const paymentOf = (entry: Entry, proven: FinalPayment, replayed: boolean): Payment =>
   ({ ...proven, stage: "final", bytes: bytesToHex(entry.payment.bytes), ...keyOf(entry), replayed });
@@ -385,8 +424,11 @@ function unknown(entry: Entry, cause: unknown): SmtError {
   return new SmtError("outcome_unknown", message, true, detailsOf(entry));
 }
 
+const mismatch = (entry: Pick<Entry, "payment" | "key">) =>
+  new SmtError("idempotency_mismatch", "this idempotency key belongs to a payment with another payee, amount or memo", false, detailsOf(entry));
+
 function voided(entry: Entry): SmtError {
-  const advice = entry.key === undefined ? "" : "; use a new idempotency key to pay again";
+  const advice = entry.key === undefined ? "" : "; to pay, call `pay` again with the same idempotency key";
   return new SmtError("void", `nothing was paid, because the key has signed something else at seq ${entry.payment.seq}${advice}`, false, detailsOf(entry));
 }
 

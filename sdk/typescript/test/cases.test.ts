@@ -6,7 +6,8 @@ import { readFileSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Key } from "../src/index.js";
+import { shardOf } from "../src/committee.js";
+import { addressBytes, addressText, Key } from "../src/index.js";
 import { command, EXAMPLES, launch, publish, skip, skipCompiler, skipPython } from "./dev.js";
 import { ask, type Call, Endpoint, type Line, readOperation, readPayment, type Reply } from "./endpoint.js";
 import { loot, type Loot, plans } from "./lies.js";
@@ -17,6 +18,11 @@ const FOLDER = resolve("out/cases");
 const MODULE = `${FOLDER}/counter.wasm`;
 const SAMPLER = `${FOLDER}/sampler.wasm`;
 const SOON_MS = 30_000;
+/** The address of an object that does not exist. */
+const NOWHERE = addressText(new Uint8Array(32).fill(255, 16), "smtdev");
+const FAMILY_TRITS = 9;
+/** Keys that all languages use. */
+const SHARED = { common: keyApart(NOWHERE), shop: keyApart(NOWHERE) };
 
 /** What happens to the next definite reply to the method `on`, or to the next notification of the topic `on`. */
 interface Fault {
@@ -70,7 +76,7 @@ async function restart(language: Language) {
 function change(value: any, changes: object) {
   for (const [name, to] of Object.entries(changes)) {
     if (to === null) delete value[name];
-    else if (typeof to === "object") change(value[name], to);
+    else if (typeof to === "object" && name in value) change(value[name], to);
     else value[name] = to;
   }
 }
@@ -80,6 +86,13 @@ function fits(found: any, wanted: any): boolean {
   if (typeof wanted !== "object" || wanted === null) return found === wanted;
   if (typeof found !== "object" || found === null || (Array.isArray(wanted) && found.length !== wanted.length)) return false;
   return Object.keys(wanted).every((name) => fits(found[name], wanted[name]));
+}
+
+/** A new key in another shard than this object. */
+function keyApart(object: string): { secret: string; address: string } {
+  const key = Key.make();
+  const address = key.address("smtdev");
+  return shardOf(addressBytes(address), 1) === shardOf(addressBytes(object), 1) ? keyApart(object) : { secret: key.export(), address };
 }
 
 /** One client on its way through the cases. */
@@ -104,7 +117,8 @@ class Client {
 
   constructor(readonly language: Language, object: string, genesis: string, loot: Loot) {
     const [self, payee] = [this.#key, Key.make()].map((key) => key.address("smtdev"));
-    this.#values = { object, genesis, self, payee, module: MODULE, sampler: SAMPLER, loot };
+    this.#values = { object, genesis, self, payee, buyer: keyApart(object), nowhere: NOWHERE, module: MODULE, sampler: SAMPLER, loot };
+    Object.assign(this.#values, { language, devices: keyApart(object), ...SHARED });
     this.#plans = plans(loot);
     this.runner = new Runner(language, `${FOLDER}/${language}`);
     this.endpoint.answer = (call) => this.#answer(call);
@@ -175,6 +189,12 @@ class Client {
     subscriptions: () => this.#subscriptions,
     "last read": () => ({ ...this.#read, isAfterChange: Number(this.#read.after) >= this.#changed }),
     distinct: (list) => new Set(list.map(({ id }: { id: string }) => id)).size,
+    families: (...addresses) => new Set(addresses.map((address) => shardOf(addressBytes(address), FAMILY_TRITS))).size,
+    flip: (hex, place) => {
+      const bytes = Buffer.from(hex, "hex");
+      bytes[place < 0 ? bytes.length + place : place]! ^= 1;
+      return bytes.toString("hex");
+    },
     node: (method, params) => ask(network.urls[0]!, method, params),
   };
 

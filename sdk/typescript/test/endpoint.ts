@@ -116,19 +116,19 @@ export class Endpoint {
 
   /** `notify` sees the whole answer. It may change that, or set `patch` in the event. */
   #passPatch(client: WebSocket, message: Buffer, answers: Map<string, Answers>): void {
-    const { subscription, ordinal, patch } = readFrame(message)!;
+    const { subscription, ordinal, patch, more } = readFrame(message)!;
     const before = answers.get(subscription);
     const honest = applyPatch(before?.honest ?? new Uint8Array(), patch);
-    const params: any = { subscription, topic: "answer", event: { ordinal, answer: bytesToHex(honest) } };
+    const params: any = { subscription, topic: "answer", event: { ordinal, answer: bytesToHex(honest) }, more };
     const isPassed = this.notify(params);
     const { event } = params;
     const isForged = !isPassed || event?.answer !== bytesToHex(honest);
     answers.set(subscription, { honest, isForged });
     if (!isPassed) return;
     if (!event) return client.send(JSON.stringify({ jsonrpc: "2.0", method: "smt_subscription", params }));
-    const hex = (number: string | number, bytes: number) => BigInt(number).toString(16).padStart(2 * bytes, "0");
+    const hex = (number: string | number | bigint, bytes: number) => BigInt(number).toString(16).padStart(2 * bytes, "0");
     const steps = isForged || before?.isForged ? `01${hex(event.answer.length / 2, 4)}${event.answer}` : bytesToHex(patch);
-    client.send(hexToBytes(hex(subscription, 8) + hex(event.ordinal, 8) + (event.patch ?? steps)));
+    client.send(hexToBytes(hex(BigInt(subscription) + (BigInt(more) << 63n), 8) + hex(event.ordinal, 8) + (event.patch ?? steps)));
   }
 
   #serve(client: WebSocket, url: string): void {

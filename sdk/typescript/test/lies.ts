@@ -79,6 +79,13 @@ export function plans(loot: Loot) {
     /** Names the first seq again, so that the receipt of the first payment might pass for a new one. */
     "lags behind": (call) => (call.method === "smt_getAccount" ? edit(call, { next_seq: "0" }) : call.honest()),
     "never credits": (call) => (call.method === "smt_submitTransaction" ? edit(call, { stage: "final" }) : call.honest()),
+    "forgets outcomes": (call) => (call.method === "smt_getOutcome" ? { error: refuse("pruned") } : call.honest()),
+    "forgets payments": (call) => (call.method === "smt_getPayerReceipts" ? { error: refuse("pruned") } : call.honest()),
+    /** Skips a seq, so that a search for an idempotency key would miss its payment. */
+    "hides a payment": async (call) => {
+      if (call.method !== "smt_getPayerReceipts") return call.honest();
+      return { result: { receipts: (await call.honest()).result?.receipts.slice(1) ?? [], void: loot.seqProof } };
+    },
     "is another network": impersonate(development),
     "is a network of value": impersonate(value),
     /** Has the number of a network of value signed, under the face of the client's own network. */
@@ -122,6 +129,7 @@ const PLANS_FOR: Record<string, (keyof ReturnType<typeof plans>)[]> = {
   smt_getAccount: ["runs ahead"],
   smt_getReceipt: ["denies"],
   smt_getSeqProof: ["denies"],
+  smt_getPayerReceipts: ["forgets payments", "hides a payment"],
   smt_nodeInfo: ["is another network", "is a network of value", "names another number"],
   smt_getGenesis: ["is another network", "is a network of value", "names another number", "swaps the genesis file"],
 };

@@ -1,4 +1,4 @@
-// A sorted list behind a stand-in endpoint, whose watches and replies arrive late and out of order.
+// A sorted list behind a stand-in endpoint, whose changes and replies arrive late and out of order.
 import assert from "node:assert/strict";
 import { type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -21,13 +21,15 @@ export class Numbers extends SharedObject {
 }
 
 export class List {
-  /** Milliseconds until a watch runs again, and until a call that has run is answered. */
+  /** Milliseconds until the watches run again, and until a call that has run is answered. */
   delays = { watch: () => 0, reply: () => 0 };
+  /** Milliseconds until a subscription starts. */
+  startDelay = () => 0;
   subscribed = 0;
   /** The calls of presence: the value of each join, and undefined for each leave. */
   readonly presence: unknown[] = [];
   readonly wills = new Map<string, string>();
-  readonly #watches = new Map<Notify, () => void>();
+  readonly #watches = new Map<Notify, () => object | false>();
   #ordinal = 1;
 
   constructor(public rows: number[]) {}
@@ -41,7 +43,13 @@ export class List {
   set(rows: number[]): void {
     this.rows = [...new Set(rows)].sort((one, other) => one - other);
     this.#ordinal++;
-    if (this.watches > 0) for (const run of this.#watches.values()) setTimeout(run, this.delays.watch());
+    setTimeout(() => this.#change(), this.delays.watch());
+  }
+
+  /** Sends all answers that have changed. */
+  #change(): void {
+    const changed = this.watches > 0 ? [...this.#watches].map(([notify, run]) => [notify, run()] as const).filter(([, event]) => event) : [];
+    changed.forEach(([notify, event], at) => notify(event as object, undefined, at < changed.length - 1));
   }
 
   answer = async (method: string, params: any, notify: Notify): Promise<unknown> => {
@@ -65,15 +73,18 @@ export class List {
     return { answer: "f6", ordinal };
   }
 
-  #watch(params: object, notify: Notify): void {
+  async #watch(params: object, notify: Notify): Promise<void> {
+    const delay = this.startDelay();
+    if (delay > 0) await sleep(delay);
     let last: string;
     const run = () => {
       const outcome = this.#get(params);
-      if (last !== (last = JSON.stringify(outcome))) notify({ ...outcome, ordinal: String(this.#ordinal) });
+      return last !== (last = JSON.stringify(outcome)) && { ...outcome, ordinal: String(this.#ordinal) };
     };
     this.subscribed++;
+    this.#change();
     this.#watches.set(notify, run);
-    run();
+    notify(run() as object);
   }
 
   #get(params: any): object {

@@ -73,6 +73,38 @@ test("a row with a key is shown once while it moves between pages", async (conte
   for (const rows of shown) assert.deepEqual([rows.length, new Set(rows.map(key)).size], [20, 20]);
 });
 
+test("watches of one object change together, also when they come back one by one after a lost connection", async (context) => {
+  const [{ list, client, server }, draw] = [await listOf(context, 1), random(3)];
+  const [shown, rendered] = [[] as number[], new Set<string>()];
+  // Like a framework, this renders when the task is over.
+  const watch = (at: number) => client.count(at).watch((count) => ((shown[at] = count), queueMicrotask(() => rendered.add(shown.join()))));
+  list.startDelay = () => draw(30);
+  for (let count = 2; count < 12; count++) {
+    if (count < 4) watch(count - 2);
+    else if (count % 2 === 0) server.cut();
+    list.set([...list.rows, count]);
+    await soon(() => shown, count < 3 ? [count] : [count, count]);
+  }
+  assert.deepEqual([...rendered].filter((text) => new Set(text.split(",")).size > 1), []);
+});
+
+test("a watch that does not come back holds up the others only until it is ended", async (context) => {
+  const { list, client, server } = await listOf(context, 1);
+  const shown: number[] = [];
+  client.count().watch((count) => shown.push(count));
+  const stop = client.count(1).watch((count) => shown.push(count));
+  await soon(() => shown, [1, 1]);
+  const delays = [0, 5_000];
+  list.startDelay = () => delays.shift()!;
+  server.cut();
+  list.set([1, 2]);
+  await soon(() => list.subscribed, 3);
+  await sleep(50);
+  assert.deepEqual(shown, [1, 1]);
+  stop();
+  await soon(() => shown, [1, 1, 2]);
+});
+
 test("a getter that ignores its range is an error, not an endless list", async (context) => {
   const { client } = await listOf(context, 9);
   const pages = new LivePages(() => client.page({ after: null, until: null, limit: 2 }));

@@ -56,6 +56,31 @@ test("an answer can be skipped, change its arguments, fail and recover", async (
   await soon(() => errors[0]?.kind, "too_few");
 });
 
+test("a list and an answer of one object render together", async (context) => {
+  const [{ list, client }, { render, shows }] = [await listOf(context, 6, 10), mount(context)];
+  const rendered = new Set<string>();
+  let pages!: Pages<number>;
+  const Both = () => {
+    pages = usePages((range) => client.page(range), { size: 3, key: (row) => row });
+    const text = `${pages.items.length} of ${useAnswer(client.count())}`;
+    rendered.add(text);
+    return text;
+  };
+  render(h(Both));
+  await shows("3 of 6");
+  pages.more();
+  await shows("6 of 6");
+  await soon(() => [list.subscribed, list.watches], [5, 3]);
+  rendered.clear();
+  // The first change leaves a page as it is, and the second changes both.
+  for (const rows of [[10, 20, 30, 40, 50], [20, 40, 50]]) {
+    list.set(rows);
+    await shows(`${rows.length} of ${rows.length}`);
+  }
+  assert.deepEqual([...rendered].filter((text) => text !== "6 of 6"), ["5 of 5", "3 of 3"]);
+  render();
+});
+
 test("a list loads more, shows an optimistic row, and survives a new closure", async (context) => {
   const [{ list, client }, { render, shows }] = [await listOf(context, 5), mount(context)];
   let pages!: Pages<number>;

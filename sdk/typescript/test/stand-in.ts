@@ -6,7 +6,7 @@ import { genesis } from "./genesis.js";
 
 export { genesis };
 
-export type Notify = { (event: object | undefined, closed?: string): void; isActive(): boolean };
+export type Notify = { (event: object | undefined, closed?: string, more?: boolean): void; isActive(): boolean };
 
 /** An endpoint whose answers are those of a function. It may throw errors of the node, made by `refuse`. */
 export async function serve(answer: (method: string, params: any, notify: Notify, socket: WebSocket) => unknown) {
@@ -22,8 +22,8 @@ export async function serve(answer: (method: string, params: any, notify: Notify
       const subscription = String(subscriptions++);
       const early: object[] = [];
       const send = (params: object) => active.has(subscription) && socket.send(JSON.stringify({ jsonrpc: "2.0", method: "smt_subscription", params }));
-      const notify: Notify = (event, closed) => {
-        const message = { subscription, topic: params.topic, ...(closed ? { closed } : { event }) };
+      const notify: Notify = (event, closed, more) => {
+        const message = { subscription, topic: params.topic, ...(closed ? { closed } : { event }), more };
         if (active.has(subscription)) send(message);
         else early.push(message);
       };

@@ -156,3 +156,15 @@ test("the account proofs and seq proofs of the worked example hold, and none wit
   assert.throws(() => provenConsumer(bytes("seq proof of seq 1"), later, payer, 0n), { kind: "bad_proof" });
   for (const proof of flips(bytes("seq proof of seq 0"), 5)) assert.throws(() => provenConsumer(proof, later, payer, 0n), { kind: "bad_proof" });
 });
+
+test("a genesis file may end with a currency, in one form", () => {
+  const reply = genesisOf();
+  const ending = (hex: string) => verifyGenesis({ ...reply, file: reply.file + hex });
+  const named = "0202000000417506";
+  assert.deepEqual(["", "01", named, `01${named}`].map(ending).map(({ isClosed, currency }) => [isClosed, currency]), [
+    [false, undefined], [true, undefined], [false, { name: "Au", decimals: 6 }], [true, { name: "Au", decimals: 6 }],
+  ]);
+  for (const hex of ["00", "0101", "02", `${named}01`, "020000000006", "0202000000413106", "0202000000417513"]) {
+    assert.throws(() => ending(hex), { kind: "wrong_network" }, hex);
+  }
+});

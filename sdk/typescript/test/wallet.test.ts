@@ -8,9 +8,12 @@ import { createInterface } from "node:readline";
 import { after, before, test } from "node:test";
 import { WebSocket } from "ws";
 import { Connection, type IncomingPayment, Journal, Key, type SmtError, Wallet } from "../src/index.js";
+import { addressBytes, signRecord } from "../src/key.js";
+import { PAYMENT_CONTEXT, paymentRecord } from "../src/payment.js";
 import { sleep } from "../src/wait.js";
 import { browse, skipBrowser } from "./browser.js";
 import { launch, skip, start } from "./dev.js";
+import { reply } from "./endpoint.js";
 import { refuse, serve } from "./stand-in.js";
 
 const BUNDLE = resolve("dist/smt-client.js");
@@ -97,7 +100,7 @@ test("what a node would refuse is refused before anything is signed", { skip }, 
   await assert.rejects(pay(payee, 1n, { memo: "é".repeat(33) }), { kind: "memo_too_long" });
   await assert.rejects(pay(payee, 1001n), { kind: "insufficient_funds" });
   await assert.rejects(pay(payee, 1n, { signal: AbortSignal.abort() }), { kind: "cancelled" });
-  for (const options of [{ idempotencyKey: "" }, { idempotencyKey: "k".repeat(256) }, { wait: "received" }, { memo: 1 }, "tea"]) {
+  for (const options of [{ idempotencyKey: "" }, { idempotencyKey: "k".repeat(256) }, { idempotencyPeriod: -1 }, { wait: "received" }, { memo: 1 }, "tea"]) {
     await assert.rejects(pay(payee, 1n, options as object), { kind: "invalid_value" });
   }
   const wrong = { publicKey: key.publicKey, sign: async () => new Uint8Array(64) };
@@ -204,8 +207,33 @@ test("a payment is void once a proof shows that its seq went to another one, and
   await elsewhere.pay(payee, 10n);
   await elsewhere.pay(payee, 10n);
   assert.deepEqual((await wallet().finishPayments()).map(({ error }) => error?.kind), ["void"]);
-  await assert.rejects(wallet().pay(payee, 3n, order), { kind: "void" });
-  assert.deepEqual([(await wallet().pay(payee, 3n)).seq, await wallet().balance()], [2n, 977n]);
+  const [second, again] = [await wallet().pay(payee, 3n, order), await wallet().pay(payee, 3n, order)];
+  await wallet().pay(payee, 1n);
+  assert.deepEqual([second.seq, again.id, (await wallet().pay(payee, 3n, order)).id, await wallet().balance()], [2n, second.id, second.id, 976n]);
+});
+
+test("a search for an idempotency key passes a void seq", { skip }, async (context) => {
+  const { node, urls } = await launch("--shards", "1", "--epoch-ms", "200");
+  context.after(() => node.kill("SIGKILL"));
+  const key = Key.make();
+  const device = () => new Wallet(connect(urls[0]!), key, Journal.inMemory());
+  const [laptop, { network }] = [device(), await connect(urls[0]!).network()];
+  await laptop.faucet(1000n);
+  const first = await laptop.pay(payee, 1n, { idempotencyKey: "order 1" });
+  // Each replica gets another payment while the network is stopped. The seq is void unless one replica is much faster than the others.
+  for (let seq = 1n, isVoid = false; !isVoid; seq++) {
+    assert.ok(seq < 30n, "no seq has become void");
+    const sign = (amount: bigint) => signRecord(key, PAYMENT_CONTEXT, paymentRecord(network, key.publicKey, seq, { payee: addressBytes(payee), amount, memo: new Uint8Array() }));
+    const payments = await Promise.all([1n, 2n, 3n].map(sign));
+    node.kill("SIGSTOP");
+    const replies = payments.map((bytes, at) => reply(urls[at]!, "smt_submitTransaction", { payment: Buffer.from(bytes).toString("hex") }));
+    await sleep(100);
+    node.kill("SIGCONT");
+    await Promise.all(replies);
+    const params = { address: key.address("smtdev"), before: String(seq + 1n) };
+    isVoid = "void" in (await connect(urls[0]!).insist("smt_getPayerReceipts", params));
+  }
+  assert.equal((await device().pay(payee, 1n, { idempotencyKey: "order 1" })).id, first.id);
 });
 
 test("incoming payments are verified and in order, none is skipped on a failure, and a cursor continues them", { skip }, async () => {

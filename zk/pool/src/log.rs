@@ -4,7 +4,7 @@ use crate::account::Account;
 use crate::keys::ViewingKey;
 use crate::note::leaf;
 use crate::tree::Tree;
-use smt_pool_program::{Action, Deposit, Entry, Head, Transfer};
+use smt_pool_program::{Action, Entry, Head, Transfer};
 use smt_types::Amount;
 use smt_types::crypto::Field;
 
@@ -72,15 +72,6 @@ impl Log {
             Action::Deposit(..) => None,
         };
         self.0.iter().find_map(decides).unwrap_or(Status::Open)
-    }
-
-    /// The amounts of the notes that payments with this memo have made. Memos are public, so a stranger may have copied it.
-    pub fn deposits(&self, memo: &str) -> impl Iterator<Item = Amount> {
-        let wanted = Deposit::from_memo(memo);
-        self.0.iter().filter_map(move |entry| match &entry.action {
-            Action::Deposit(deposit, amount) if Some(deposit) == wanted.as_ref() => Some(Amount(*amount)),
-            _ => None,
-        })
     }
 
     /// An account's notes and history. Cost: two X25519 multiplications for each transfer in the pool.

@@ -297,7 +297,7 @@ fn a_link_is_refused_if_money_from_another_shard_is_missing() {
         network.cut(0, &[], &[]);
         follow(network, &linked_path(network, &succession, 1)).unwrap()
     });
-    assert_eq!((kept.follows(&earlier), lost.follows(&earlier)), (Ok(()), Err(LinkError::Credits(1))));
+    assert_eq!((kept.follows(&earlier), lost.follows(&earlier)), (Ok(()), Err(LinkError::History(1))));
 }
 
 #[test]
@@ -389,6 +389,15 @@ fn payments_are_shown_in_every_later_state_and_balances_follow_from_them() {
     let long = |memo: usize| Bounded::new(vec![7; memo]).unwrap();
     assert!(form(&|_| {}) && form(&|payment| payment.memo = long(MAX_MEMO_BYTES)));
     assert!(!form(&|payment| payment.amount = Amount::ZERO) && !form(&|payment| payment.payee = address));
+    let call = |payment: &mut smt_types::Payment| payment.memo = smt_types::payment::call_memo(1, &[7; 1024]).unwrap();
+    let object = smt_types::Address::of_object([7; 32]);
+    assert!(
+        !form(&call)
+            && form(&|payment| {
+                call(payment);
+                payment.payee = object;
+            })
+    );
     let path = payment_path(&network, &paid[3], 4, &paid[3..]);
     let signed = paid[3].to_bytes();
     let at = path.windows(signed.len()).position(|bytes| bytes == signed).unwrap() + 84;
@@ -396,7 +405,7 @@ fn payments_are_shown_in_every_later_state_and_balances_follow_from_them() {
     let length = u32::try_from(too_long).unwrap().to_le_bytes();
     let path = [&path[..at], &length, &vec![7; too_long], &path[at + 4..]].concat();
     assert!(matches!(follow(&network, &path), Err(PathError::Malformed(_))));
-    assert!(check_form(&address, &network.owner(1), Amount(1), too_long).is_err());
+    assert!(check_form(&address, &network.owner(1), Amount(1), &vec![7; too_long]).is_err());
 
     let forged = SignedPayment { signature: paid[2].signature, ..paid[3].clone() };
     assert_eq!(follow(&network, &payment_path(&network, &forged, 4, &paid[3..])), Err(PathError::Signature));

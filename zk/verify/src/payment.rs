@@ -3,7 +3,7 @@
 //! Bytes: signed payment, epoch (u64), number of the epoch's transactions (u32), root of their trie (32), the epoch's position in the history
 //! (length u16, then the proof) and to the end the trie's proof of the slot, both in their own encoding (smt-trie-proof).
 //!
-//! A signed payment: network (u32), payer's key (32), seq (u64), payee (32), amount (u64), memo (length u32, at most 64 bytes), after (u64),
+//! A signed payment: network (u32), payer's key (32), seq (u64), payee (32), amount (u64), memo (length u32, at most 64 bytes unless it is a call), after (u64),
 //! signature (64). Numbers are little endian.
 
 use crate::path_error::PathError;
@@ -18,8 +18,11 @@ const PAYMENT: &str = "smt 2026-11-20 payment";
 const TRANSACTION_KEY: &str = "smt 2026-11-20 transaction key";
 const EPOCH_TRANSACTIONS: &str = "smt 2026-11-20 epoch transactions";
 
-/// Longest memo.
+/// Longest plain memo.
 const MEMO_MAX: usize = 64;
+
+/// Longest memo that calls a method of an object. It begins with the byte 0xFF.
+const CALL_MAX: usize = 1029;
 
 /// What a path has shown of a payment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,13 +42,21 @@ pub struct Payment {
     pub epoch: u64,
 }
 
+/// The second half of an object's address is the complement of the first.
+fn is_object(address: &[u8; 32]) -> bool {
+    address.iter().zip(address.iter().skip(16)).all(|(first, second)| *first == !*second)
+}
+
 impl Payment {
     pub(crate) fn verify(state: &State, mut rest: Rest<'_>) -> Result<Payment, PathError> {
         let start = rest;
         let (network, key) = (rest.u32()?, rest.array()?);
         let (seq, payee, amount) = (rest.u64()?, rest.array()?, rest.u64()?);
-        let memo = usize::try_from(rest.u32()?).ok().filter(|length| *length <= MEMO_MAX);
-        rest.take(memo.ok_or(Malformed("a memo is too long"))?)?;
+        let length = usize::try_from(rest.u32()?).ok().filter(|length| *length <= CALL_MAX);
+        let memo = rest.take(length.ok_or(Malformed("a memo is too long"))?)?;
+        if memo.len() > MEMO_MAX && !(memo.starts_with(&[0xff]) && is_object(&payee)) {
+            return Err(Malformed("a memo is too long").into());
+        }
         rest.u64()?;
         let id = hash(PAYMENT, &[rest.since(start)]);
         if network != state.header.network || !is_signed(&key, &id, &rest.array()?) {

@@ -3,10 +3,11 @@
 use super::description::Description;
 use super::instance::Instance;
 use super::live::LiveObjects;
+use super::pending::{self, Pending};
 use super::queue::{self, Queued, Source};
 use super::records;
 use super::state::{StateEntry, before_own, behind_all, decode, full_key};
-use smt_types::Address;
+use smt_types::{Address, Seq};
 
 /// Which entries of an object are wanted.
 #[derive(Clone, Copy, Debug)]
@@ -89,13 +90,18 @@ impl LiveObjects {
         entries
     }
 
+    /// An object's pending messages with their numbers, oldest first.
+    pub fn pending_messages(&self, object: &Address) -> impl Iterator<Item = (Seq, Pending)> {
+        pending::all(&self.states, object)
+    }
+
     /// An object's scheduled calls, soonest first.
     pub fn scheduled_calls(&self, object: &Address) -> impl Iterator<Item = ScheduledCall> {
         queue::scheduled(&self.states, object).filter_map(|Queued { time_us, call, source }| match source {
             Source::Schedule { method, arguments, every_us, failures } => {
                 Some(ScheduledCall { call, method, arguments, time_us, every_us, failures })
             }
-            Source::Credit(_) => None,
+            Source::Message(_) | Source::Reply(_) => None,
         })
     }
 }

@@ -11,7 +11,7 @@ use super::state::{
 };
 use smt_consensus::planted::{Bug, planted};
 use smt_types::operation::{Failure, MAX_ANSWER_BYTES, MAX_FAILURE_BYTES, Notes, Outcome};
-use smt_types::{Address, Amount, Digest};
+use smt_types::{Address, Amount, Digest, Seq};
 use std::cmp::Ordering;
 use std::fmt::Debug;
 use std::ops::Bound;
@@ -54,6 +54,8 @@ pub struct Context {
     pub time_us: u64,
     /// 32 bytes that differ for each call. The sequencer can choose among many: no lottery may rest on them. Zeros in a query.
     pub seed: Digest,
+    /// The money that has come with the message or reply. The object's balance includes it.
+    pub amount: Amount,
     /// The fee of each payment.
     pub fee: Amount,
     /// Hash of the program that runs. Zeros for built-in objects.
@@ -67,13 +69,13 @@ pub(crate) type Reads = Vec<(Vec<u8>, Vec<u8>)>;
 
 /// What a call needs from the shard in which it runs. Calls nest: the shard runs a program, which calls another object of the shard.
 pub(super) trait Shard: Debug + Send + Sync {
-    /// Whether an address lies in this shard.
-    fn contains(&self, object: &Address) -> bool;
-
     /// Whether a program lets others call this method.
     fn offers(&self, program: &Digest, method: u32) -> bool;
 
-    /// Calls such a method of the object in the call's context.
+    /// Whether this method of a program takes replies.
+    fn takes_replies(&self, program: &Digest, method: u32) -> bool;
+
+    /// Calls a method that others may call, of the object in the call's context.
     fn call(&self, call: Call, method: u32, arguments: &[u8]) -> Called;
 
     /// Calls `init` of that object, which the operation has just created.
@@ -102,6 +104,10 @@ pub struct Call {
     pub(super) bill: Bill,
     /// The object ends with this call, if that succeeds.
     pub(super) is_last: bool,
+    /// The payee of its latest payment or message, and the number of the pending row if that has one.
+    pub(super) latest: Option<(Address, Option<Seq>)>,
+    /// Money that goes to the caller with the answer. Only the registry gives any.
+    pub(super) refund: Amount,
     pub(super) notes: Notes,
 }
 
@@ -119,9 +125,16 @@ pub(crate) struct Called {
     pub(crate) notes: Notes,
     /// None if it has failed.
     pub(super) requests: Vec<(Address, Request)>,
+    pub(super) refund: Amount,
 }
 
 impl Called {
+    /// The same call as one that has failed after all. Its fuel is used, and only its log remains.
+    pub(super) fn fail(self, failure: Failure) -> Called {
+        let notes = Notes { log: self.notes.log, ..Notes::default() };
+        Called { reads: self.reads, fuel: self.fuel, bill: self.bill, notes, ..Called::failed(failure) }
+    }
+
     /// The fuel that it takes from the shard's budget.
     pub(super) fn budget_fuel(&self) -> u64 {
         self.bill.budget_fuel(self.fuel)
@@ -139,6 +152,7 @@ impl Called {
             bill: Bill::default(),
             notes,
             requests: Vec::new(),
+            refund: Amount::ZERO,
         }
     }
 }
@@ -159,17 +173,19 @@ impl Call {
             0..=MAX_ANSWER_BYTES => Ok(answer),
             bytes => Err(refuse("answer_too_long", format!("the answer has {bytes} bytes"))),
         });
-        let Call { mut changes, reads, has_read_caller, fuel: left, bill, mut notes, states, requests, .. } = self;
+        let Call { mut changes, reads, has_read_caller, fuel: left, bill, mut notes, states, requests, refund, .. } =
+            self;
         let fuel = fuel.saturating_sub(left).max(CALL_FUEL);
         match outcome {
             Ok(answer) => {
                 changes.retain(|key, value| states.get(key) != value.as_deref());
-                Called { outcome: Ok(answer), changes, reads, has_read_caller, fuel, bill, notes, requests }
+                Called { outcome: Ok(answer), changes, reads, has_read_caller, fuel, bill, notes, requests, refund }
             }
             Err(mut failure) => {
                 truncate(&mut failure.kind, MAX_FAILURE_BYTES / 4);
                 truncate(&mut failure.text, MAX_FAILURE_BYTES);
                 notes.events.clear();
+                notes.calls.clear();
                 notes.sent.retain(|_| planted(Bug::PayDespiteFailure));
                 Called { reads, has_read_caller, fuel, bill, notes, ..Called::failed(failure) }
             }
@@ -333,11 +349,16 @@ impl Call {
         self.add_notes(Notes { events: vec![(self.context.object, name, event)], ..Notes::default() })
     }
 
-    /// Adds events, lines and payments to those so far.
+    /// Adds events, lines, calls and payments to those so far.
     pub(super) fn add_notes(&mut self, notes: Notes) -> Result<(), Failure> {
         self.notes.log.push_str(&notes.log);
         truncate(&mut self.notes.log, MAX_LOG_BYTES);
         self.notes.sent.extend(notes.sent);
+        for call in notes.calls {
+            if self.notes.calls.iter().all(|earlier| earlier.object != call.object) {
+                self.notes.calls.push(call);
+            }
+        }
         self.notes.events.extend(notes.events);
         let bytes = self.notes.events.iter().map(|(_, name, event)| name.len().saturating_add(event.len()));
         if bytes.sum::<usize>() > MAX_EVENT_BYTES {

@@ -10,10 +10,10 @@ use super::records::{self, programs_used};
 use super::size::{self, Charge, Storage, Tally, Usage, quota_key, row_cost, units_for, users_key};
 use super::state::{Bytes, Changes, FIRST_KEY_BYTE, SAVED, States};
 use smt_types::Address;
-use smt_types::operation::{Failure, Notes};
+use smt_types::operation::Failure;
 use std::collections::BTreeMap;
 
-/// Who pays for a row. Nobody does for the rows that have bounds of their own, such as lanes and arrivals that are not delivered yet.
+/// Who pays for a row. Nobody does for the rows that have bounds of their own, such as lanes and waiting messages.
 pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Charge> {
     let (object, key) = full.split_first_chunk().map(|(object, key)| (Address(*object), key))?;
     if object == Address::default() {
@@ -85,14 +85,15 @@ fn check(storage: &Storage, states: &States, Called { changes, requests, .. }: &
 
 /// The call as it is if it fits, and else as a failure.
 pub(super) fn admit(storage: &Storage, states: &States, called: Called) -> Called {
-    let Err(failure) = check(storage, states, &called) else { return called };
-    let notes = Notes { log: called.notes.log, ..Notes::default() };
-    Called { reads: called.reads, fuel: called.fuel, bill: called.bill, notes, ..Called::failed(failure) }
+    match check(storage, states, &called) {
+        Ok(()) => called,
+        Err(failure) => called.fail(failure),
+    }
 }
 
 fn state_full(storage: &Storage, holder: &Address, bytes: u64, capacity: u64) -> Failure {
     let (whose, shrink) = if holder.is_object() {
-        ("the object's", "Delete entries")
+        ("the object's", "Delete entries, wait for the replies to its messages")
     } else {
         ("your key's", "Remove programs with `smt-node object remove`")
     };

@@ -6,41 +6,65 @@
 use super::bill::Expense;
 use super::call::Call;
 use super::charges;
-use super::failure::{invalid_arguments, out_of_fuel, unknown_object};
+use super::description::INIT;
+use super::failure::{invalid_arguments, refuse, unknown_object};
 use super::instance::Instance;
+use super::queue::Counters;
 use super::records::object_key;
 use super::size::{self, Quota, Storage, quota_key, units_for};
-use smt_types::operation::Failure;
+use smt_types::operation::{Failure, NestedCall};
 use smt_types::{Address, Canonical, Digest, Domain, ShardAddress, hash};
 
 /// Fuel of entering a new object into the books.
 const CREATE_FUEL: u64 = 25_000;
 
-/// Fuel of trying an address. The more shards there are, the more tries it takes.
-const ADDRESS_FUEL: u64 = 50;
-
 /// An empty CBOR array.
 pub const NO_ARGUMENTS: &[u8] = &[0x80];
 
+/// The object's address in `family` that a hash stands for. Its first eight bytes are scaled into the family's range.
+fn address_in(family: ShardAddress, mut hash: [u8; 32]) -> Address {
+    let count = u128::from(ShardAddress::count(family.level()));
+    let (first, _) = hash.split_first_chunk_mut().expect("a hash has more than eight bytes");
+    // The margin keeps rounding and the later bytes from crossing the borders of the range.
+    let within = u128::from(u64::from_be_bytes(*first).clamp(1 << 16, u64::MAX - (1 << 16)));
+    let scaled = (u128::from(family.index()) << 64 | within).checked_div(count);
+    *first = scaled.and_then(|scaled| u64::try_from(scaled).ok()).unwrap_or_default().to_be_bytes();
+    Address::of_object(hash)
+}
+
+/// The family in `shard` whose last trits are those of `creator`. That is the creator's own family if it lives in the shard.
+fn family_of(creator: &Address, shard: ShardAddress) -> ShardAddress {
+    let trits = (shard.level()..ShardAddress::MAX_LEVEL).filter_map(|at| creator.family().trit(at));
+    trits.fold(shard, |word, trit| word.child(trit).unwrap_or(word))
+}
+
 impl Call {
-    /// In a call of the registry: records a new object of the caller.
-    pub(super) fn add_object(&mut self, shard: ShardAddress, program: Digest) -> Result<Address, Failure> {
+    /// In a call of the registry: records a new object of the caller, in the family of `near` or else in the caller's.
+    pub(super) fn add_object(
+        &mut self,
+        shard: ShardAddress,
+        program: Digest,
+        near: Option<Address>,
+    ) -> Result<Address, Failure> {
         self.spend(Expense::Host, CREATE_FUEL, 0)?;
+        if near.is_some_and(|near| !shard.contains(&near)) {
+            return Err(refuse("other_shard", "that address lies in another shard, so create the object there"));
+        }
         let (caller, ordinal) = (self.context.caller, self.context.ordinal);
         let (origin, instance) = if caller.is_object() {
+            // Its units come from the caller and go back to it, so the two must stay in one shard.
+            if near.is_some_and(|near| near.family() != caller.family()) {
+                return Err(refuse("other_family", "an object can create objects only in its own family"));
+            }
             let creator = self.instance(&self.context.registry, &caller).ok_or_else(unknown_object)?;
             // Without the seal, the owner could take the money and the storage that a sealed object passes on.
             let Instance { owner, is_sealed, .. } = creator;
             let instance = Instance { creator: Some(caller), is_sealed, ..Instance::new(program, owner) };
-            ((caller, self.count_message(caller)?).to_bytes(), instance)
+            ((caller, self.count(caller, Counters::next_call)).to_bytes(), instance)
         } else {
             ((shard, ordinal).to_bytes(), Instance::new(program, caller))
         };
-        let address = |number: u32| {
-            Address::of_object(hash::hash(Domain::Object, &[&origin[..], &number.to_le_bytes()].concat()).0)
-        };
-        let mut tries = (0..=u32::MAX).map_while(|number| self.pay(ADDRESS_FUEL, 0).ok().map(|()| address(number)));
-        let object = tries.find(|address| shard.contains(address)).ok_or_else(out_of_fuel)?;
+        let object = address_in(family_of(&near.unwrap_or(caller), shard), hash::hash(Domain::Object, &origin).0);
         self.write(&object_key(&object), Some(&instance.to_bytes())).map(|()| object)
     }
 
@@ -55,7 +79,9 @@ impl Call {
         if has_init {
             // How much it needs is known only afterwards. Until then its fuel is the bound.
             self.changes.insert(quota_key(&object), size::row(&Quota { units: u32::MAX, ..Quota::default() }));
-            self.nest(object, self.context.caller, |shard, inner| shard.init(inner, arguments))??;
+            self.nest(NestedCall { object, caller: self.context.caller, method: INIT }, |shard, inner| {
+                shard.init(inner, arguments)
+            })??;
             self.changes.remove(&quota_key(&object));
         } else if arguments != NO_ARGUMENTS {
             return Err(invalid_arguments("the program has no `init`, so it takes no arguments"));
@@ -65,5 +91,32 @@ impl Call {
         }
         let tally = charges::with_requests(storage, &self.states, &self.changes, &self.requests);
         self.assign(&object, units_for(tally.0.get(&object).map_or(0, |(_, usage)| usage.bytes())))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_hash_gives_an_object_of_the_wanted_family() {
+        for family in ShardAddress::all(ShardAddress::MAX_LEVEL) {
+            for hash in [[0; 32], [0xff; 32], [0x5a; 32]] {
+                let address = address_in(family, hash);
+                assert!(address.family() == family && address.is_object());
+            }
+        }
+    }
+
+    #[test]
+    fn a_creator_has_one_family_in_each_shard_and_its_own_at_home() {
+        let creator = Address([0x5a; 32]);
+        for shard in (0..=3).flat_map(ShardAddress::all) {
+            let family = family_of(&creator, shard);
+            assert_eq!(
+                (family.prefix(shard.level()), family == creator.family()),
+                (Some(shard), shard.contains(&creator))
+            );
+        }
     }
 }

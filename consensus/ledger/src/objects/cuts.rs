@@ -6,8 +6,8 @@
 use super::live::LiveObjects;
 use super::map::PAGE_BYTES;
 use super::pinned::Pinned;
-use super::queue;
-use super::runs::{Lent, Run, Runs, Settled};
+use super::room::Room;
+use super::runs::{Lent, Run, Runs};
 use super::size::row_cost;
 use super::state::{Changes, States, full_key, row_key};
 use crate::error::LedgerError;
@@ -15,7 +15,7 @@ use crate::past;
 use crate::tries::build_trie;
 use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::{ObjectChanges, Runner};
-use smt_trie::{Leaf, Proof, Settings, Trie, View};
+use smt_trie::{Key, Leaf, Proof, Settings, Trie, View};
 use smt_types::credit::Credit;
 use smt_types::proof::{trie_key, value_digest};
 use smt_types::{Address, Digest, Epoch, Limits, LogPoint, Rules, ShardAddress};
@@ -59,7 +59,8 @@ pub(crate) struct Settlement {
     replaced: u64,
     /// Rows of the payments and messages that it brings for objects. Only these are not in the live state yet.
     arrivals: Changes,
-    pub(crate) operations: Vec<Settled>,
+    /// The keys of its operations' records.
+    pub(crate) operations: Vec<Key>,
 }
 
 impl Settlement {
@@ -225,12 +226,9 @@ impl Objects {
         self.runs(end).flat_map(|run| run.sent.clone()).collect()
     }
 
-    /// How many more arrivals can wait at the end of a cut's log. The live state cannot tell, because replicas have run it to different
-    /// entries (rule cut-first).
-    pub(crate) fn room(&self, end: LogPoint) -> usize {
-        let delivered = self.runs(end).map(|run| queue::delivered(&run.changes)).sum();
-        let waiting = queue::waiting(self.newest()).saturating_sub(delivered);
-        (self.live.limits.arrivals_max as usize).saturating_sub(waiting)
+    /// The room for the messages of the next cut. It is judged by the newest cut, because replicas have run the log to different entries.
+    pub(crate) fn room(&self) -> Room<'_> {
+        Room::new(self.newest(), self.live.limits.arrivals_max)
     }
 
     /// What a cut changes whose log ends at `end`. `arrivals`: what it brings for objects.

@@ -70,13 +70,8 @@ impl Call {
             });
         }
         let rest = amount.checked_sub(cost).ok_or_else(overflow)?;
-        let is_refunded = if self.context.caller.is_object() {
-            // A payment would come back if strangers have filled the object's queue, and then belong to nobody.
-            self.give_back(rest, CHANGE).map(|()| true)?
-        } else {
-            // A rest that does not cover the fee of its way back joins the deposit.
-            self.pay_out(prices, rest, CHANGE)? != Amount::ZERO
-        };
+        // A rest that does not cover the fee of its way back joins the deposit.
+        let is_refunded = self.pay_out(prices, rest, CHANGE)? != Amount::ZERO;
         self.give(holder, Quota { units, deposit: if is_refunded { cost } else { amount } })?;
         self.set_row(units_key(), size::row(&in_use.checked_add(units).ok_or_else(overflow)?))
     }
@@ -95,8 +90,12 @@ impl Call {
         self.pay_out(prices, freed.deposit, "storage: released")
     }
 
-    /// Pays the caller what the fee leaves of `amount`, and returns that.
+    /// Pays the caller what the fee leaves of `amount`, and returns that. An object gets all of it with the reply to its message, because it
+    /// could refuse a payment, which would then belong to nobody.
     fn pay_out(&mut self, prices: &Prices, amount: Amount, memo: &str) -> Result<Amount, Failure> {
+        if self.context.caller.is_object() {
+            return self.refund(amount).map(|()| amount);
+        }
         let paid = amount.checked_sub(prices.fee).unwrap_or(Amount::ZERO);
         self.transfer(self.context.caller, paid, memo.into()).map(|()| paid)
     }

@@ -138,6 +138,8 @@ pub enum MethodKind {
     Mutator,
     /// The ledger calls it for each payment to the object. Nobody else can.
     Receiver,
+    /// The ledger calls it with the reply to a message of the object. Nobody else can.
+    Reply,
     /// The ledger calls it once, when it creates the object. Nobody else can.
     Init,
 }
@@ -158,6 +160,9 @@ pub struct Method {
     pub arguments: Vec<Named>,
     /// Type of its answer.
     pub returns: Type,
+    /// Whether a message that calls it may carry money.
+    #[serde(default)]
+    pub payable: bool,
 }
 
 impl Description {
@@ -195,6 +200,13 @@ impl Description {
         }
         if found.methods.iter().any(|method| (method.kind == MethodKind::Init) != (method.id == INIT)) {
             return Err(Defect::new(format!("the kind `init` and the id {INIT} belong together")));
+        }
+        if found
+            .methods
+            .iter()
+            .any(|method| method.payable && (method.kind != MethodKind::Mutator || method.id == UPGRADE))
+        {
+            return Err(Defect::new("only a mutator that clients call can be payable"));
         }
         let is_good = |name: &str| (1..=MAX_NAME_BYTES).contains(&name.len()) && name.bytes().all(|byte| byte >= b' ');
         let fields = found.state.iter().map(|field| (&field.name, "a field"));

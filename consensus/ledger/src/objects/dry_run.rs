@@ -16,7 +16,7 @@ use super::records::instance_key;
 use super::state::{Changes, full_key};
 use super::trial::Trial;
 use ciborium::Value;
-use smt_types::operation::{Cause, Failure, MAX_ARGUMENT_BYTES, Outcome};
+use smt_types::operation::{MAX_ARGUMENT_BYTES, Outcome};
 use smt_types::{Address, Amount, Canonical as _, Digest};
 
 type Object = ([u8; 32], [u8; 32], u64, Vec<(Vec<u8>, Vec<u8>)>);
@@ -47,18 +47,6 @@ pub fn dry_run(module: &[u8], request: &[u8]) -> Outcome {
     let context = Context { object, caller, ordinal, time_us, seed, ..Context::default() };
     let call = Call { is_query, ..Call::new(context, &live.states, MAX_FUEL) };
     let Called { outcome, fuel, .. } = live.call(call, method, &arguments);
-    let failure = outcome.as_ref().err().map(|failure| (kind(failure).to_owned(), failure.text.clone()));
+    let failure = outcome.as_ref().err().map(|failure| (failure.word().to_owned(), failure.text.clone()));
     answer(&(fuel, Value::Bytes(outcome.unwrap_or_default()), failure))
-}
-
-/// The word by which unit tests know a failure.
-fn kind(failure: &Failure) -> &str {
-    match failure.cause {
-        Cause::Refused | Cause::Upgrading => &failure.kind,
-        Cause::UnknownMethod => "unknown_method",
-        Cause::InvalidArguments => "invalid_arguments",
-        Cause::OutOfFuel => "out_of_fuel",
-        Cause::Panicked => "panicked",
-        Cause::Trapped => "trapped",
-    }
 }

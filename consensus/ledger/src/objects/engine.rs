@@ -253,6 +253,10 @@ impl Program for Module {
         self.description.method(method).is_some_and(Method::is_callable)
     }
 
+    fn is_payable(&self, method: u32) -> bool {
+        self.description.method(method).is_some_and(|method| method.payable)
+    }
+
     fn receiver(&self) -> Option<u32> {
         self.description.methods.iter().find(|method| method.kind == MethodKind::Receiver).map(|method| method.id)
     }

@@ -12,7 +12,8 @@ use smt_consensus::order::log::UNCUT_MAX;
 use smt_consensus::ports::Ran;
 use smt_types::log::{Entry, Item, UPGRADE_STEP, ordinal, position_of};
 use smt_types::operation::Outcome;
-use smt_types::{Domain, Operation, OperationId, hash};
+use smt_types::registry::RETRY;
+use smt_types::{Address, Domain, Operation, OperationId, hash};
 use std::collections::BTreeSet;
 use std::mem::take;
 
@@ -44,7 +45,8 @@ impl LiveObjects {
         budget.spend(Cost { fuel: 0, bytes: ENTRY_BYTES }, &self.limits);
         self.queues(&mut done).end(&budget);
         self.ran = entry.signed.header.position;
-        let objects: BTreeSet<_> = entry.items.iter().filter_map(Item::object).collect();
+        let nested = done.ran.iter().flat_map(|ran| &ran.notes.calls).map(|call| call.object);
+        let objects: BTreeSet<_> = entry.items.iter().filter_map(Item::object).chain(nested).collect();
         let keys = done.changed.iter().map(|key| key.to_vec());
         self.journal.push(self.ran, keys.chain(objects.iter().map(|object| object.0.to_vec())).collect());
         done
@@ -80,7 +82,7 @@ impl LiveObjects {
         let (has_run, mut cost) = (!changed.is_empty(), Cost::of_listing(item));
         cost.fuel = done.fuel.saturating_sub(fuel);
         if has_run {
-            let of_call = called.as_ref().map_or(0, |(_, called)| usage::of_call(item, called));
+            let of_call = called.as_ref().map_or(0, |(_, called)| usage::of_call(called));
             let bytes = cost.bytes.saturating_add(of_call).saturating_add(usage::of_rows(&self.states, changed, rows));
             cost.bytes = bytes.max(usage::least(item, context.time_us));
         }
@@ -114,15 +116,18 @@ impl LiveObjects {
         let (object, caller) = (operation.object, operation.caller);
         let lane = lanes::advance(&self.states, operation, context.time_us).filter(|_| self.is_open(&object))?;
         let call = Call::new(Context { object, caller: caller.address(), ..context }, &self.states, operation.fuel);
-        let mut called = self.call(call, operation.method, &operation.arguments);
+        let mut called = match operation.method {
+            RETRY => self.retry(call, &operation.arguments),
+            method => self.call(call, method, &operation.arguments),
+        };
         called.changes.extend(lane);
         Some(called)
     }
 
-    /// Runs the operation at `ordinal` again. `entries`: those from the next one of this state on. `None` if the operation is not in them, or has not
+    /// Runs the operation at `ordinal` again, and shows what it has touched of `object`. `entries`: those from the next one of this state on. `None` if the operation is not in them, or has not
     /// run there.
     #[must_use]
-    pub fn replay(mut self, entries: impl Iterator<Item = Entry>, ordinal: u64) -> Option<Replay> {
+    pub fn replay(mut self, entries: impl Iterator<Item = Entry>, ordinal: u64, object: Address) -> Option<Replay> {
         self = self.with_removed_programs()?;
         let (position, index) = position_of(ordinal);
         for entry in entries {
@@ -134,7 +139,6 @@ impl LiveObjects {
             let (item, before) = (entry.items.get(usize::from(index))?, self.states.clone());
             done.changed.clear();
             let (_, Called { outcome, fuel, reads, .. }) = self.run_item(item, context(index), &mut done)?;
-            let object = item.object()?;
             let read = |(first, last): &(Vec<u8>, Vec<u8>)| {
                 before.between(first, last).map(|(key, _)| Bytes::from(key)).take(TOUCHED_MAX).collect::<Vec<_>>()
             };

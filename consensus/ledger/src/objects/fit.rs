@@ -121,6 +121,7 @@ fn method_misfit(old: &Method, new: &Method) -> Option<Misfit> {
             MethodKind::Getter => "getter",
             MethodKind::Mutator => "mutator",
             MethodKind::Receiver => "receiver",
+            MethodKind::Reply => "reply",
             MethodKind::Init => "init",
         };
         return Some(Misfit::Change(format!("it was a {} and is a {}", word(old), word(new))));

@@ -110,9 +110,13 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         })?
         .func_wrap("smt", "send", |mut caller: Caller<'_, Run>, object: u32, method: u32, at: u32, length: u32| {
             let (object, arguments) = (address(&caller, object)?, get(&caller, at, length, MAX_ARGUMENT_BYTES)?);
-            with(&mut caller, |call| call.message(object, method, arguments))
+            with(&mut caller, |call| call.message(object, method, &arguments))
         })?
-        .func_wrap("smt", "undelivered", |mut caller: Caller<'_, Run>| with(&mut caller, Call::undelivered))?
+        .func_wrap("smt", "then", |mut caller: Caller<'_, Run>, method: u32, at: u32, length: u32| {
+            let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
+            with(&mut caller, |call| call.then(method, arguments))
+        })?
+        .func_wrap("smt", "amount", number(|call| call.context.amount.0))?
         .func_wrap("smt", "destroy", |mut caller: Caller<'_, Run>| with(&mut caller, Call::destroy))?
         .func_wrap("smt", "sha256", sha256)?
         .func_wrap("smt", "ed25519_verify", verify_signature(Scheme::Ed25519))?

@@ -9,7 +9,7 @@ use smt_types::{Address, Digest};
 pub struct Instance {
     /// Hash of its program.
     pub program: Digest,
-    /// The key that has created it, or that owns its creator.
+    /// The key that has created it or owned its creator, or the key or object that it was handed to.
     pub owner: Address,
     /// Its upgrade, if one is going on.
     pub upgrade: Option<Upgrade>,

@@ -8,7 +8,7 @@
 //! | key | value |
 //! | --- | --- |
 //! | `l`, object, caller's key, lane | [`Row`] |
-//! | `e`, the row's time (big endian), object, caller's key, lane | none: the lanes in the order in which they end |
+//! | `x`, the row's time (big endian), object, caller's key, lane | none: the lanes in the order in which they end |
 
 use super::state::{Bytes, Changes, States, decode};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -36,7 +36,7 @@ fn row_key(lane: &[u8]) -> Bytes {
 }
 
 fn index_key(until_us: u64, lane: &[u8]) -> Bytes {
-    [&[0; 32][..], b"e", &until_us.to_be_bytes(), lane].concat().into()
+    [&[0; 32][..], b"x", &until_us.to_be_bytes(), lane].concat().into()
 }
 
 fn stored(states: &States, lane: &[u8]) -> Option<Row> {

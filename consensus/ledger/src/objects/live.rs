@@ -2,9 +2,9 @@
 
 use super::call::{Call, Called, Context, MAX_FUEL, Shard};
 use super::charges;
-use super::description::INIT;
+use super::description::{INIT, MethodKind};
 use super::engine::Module;
-use super::failure::{failure, unknown_method, unknown_object};
+use super::failure::{failure, refuse, unknown_method, unknown_object};
 use super::instance::{Instance, Upgrade};
 use super::journal::{Journal, ReadSet, VOLATILE};
 use super::key_value::KeyValue;
@@ -21,7 +21,7 @@ use smt_consensus::ports::{LaneState, Ran};
 use smt_types::log::{MAX_ENTRY_ITEMS, ordinal};
 use smt_types::operation::{Cause, Outcome};
 pub use smt_types::registry::{built_in, registry_of};
-use smt_types::{Address, Digest, LaneId, Limits, Rules, Seq, ShardAddress};
+use smt_types::{Address, Amount, Digest, LaneId, Limits, Rules, Seq, ShardAddress};
 use std::sync::Arc;
 
 /// Most removed programs that a replay compiles again.
@@ -282,7 +282,7 @@ impl LiveObjects {
     }
 
     pub(super) fn queues<'a>(&'a mut self, done: &'a mut Done) -> Queues<'a> {
-        Queues { storage: self.storage(), states: &mut self.states, changed: &mut done.changed }
+        Queues { states: &mut self.states, changed: &mut done.changed }
     }
 
     /// Completes the context of a call with what follows from its object and the shard.
@@ -343,8 +343,10 @@ impl LiveObjects {
 }
 
 impl Shard for LiveObjects {
-    fn contains(&self, object: &Address) -> bool {
-        self.shard.contains(object)
+    fn takes_replies(&self, program: &Digest, method: u32) -> bool {
+        self.module(program).is_some_and(|module| {
+            module.description.method(method).is_some_and(|method| method.kind == MethodKind::Reply)
+        })
     }
 
     fn offers(&self, program: &Digest, method: u32) -> bool {
@@ -361,6 +363,9 @@ impl Shard for LiveObjects {
         let mut called = match self.find_for(&call) {
             None => Called::failed(unknown_object()),
             Some(found) if !found.program.offers(method) => Called::failed(unknown_method(method)),
+            Some(found) if call.context.amount != Amount::ZERO && !found.program.is_payable(method) => {
+                Called::failed(refuse("not_payable", format!("method {method} takes no money")))
+            }
             Some(found) => self.enter(&found, call, method, arguments),
         };
         if is_query {

@@ -5,12 +5,13 @@
 use super::bill::Expense;
 use super::call::{Call, Called, Context, READ_FUEL, Shard, WRITE_FUEL};
 use super::failure::{out_of_fuel, read_only, refuse};
+use super::pending::{self, Pending};
 use super::queue::{Counters, Queued, Request, Source, counters_key};
 use super::state::decode;
-use smt_types::credit::Content;
-use smt_types::operation::{Cause, Failure, Outcome};
-use smt_types::payment::check_form;
-use smt_types::{Address, Amount, Bounded, Canonical, Domain, hash};
+use smt_types::credit::{Content, Credit};
+use smt_types::operation::{Cause, Failure, NestedCall, Outcome};
+use smt_types::payment::{MAX_SENT_BYTES, call_memo, check_form};
+use smt_types::{Address, Amount, Bounded, Canonical, Domain, PaymentId, Seq, hash};
 
 /// Fuel of a payment, a message or a scheduled call.
 pub(super) const SEND_FUEL: u64 = 25_000;
@@ -28,9 +29,11 @@ pub(super) const CHANGE_FUEL: u64 = 400;
 /// Most scheduled calls that wait at one object.
 pub(super) const SCHEDULED_MAX: u32 = 10_000;
 
-/// An object sends one message in so many microseconds in the long run, and `MESSAGE_BURST` at once. Creating an object counts as one.
-pub(super) const MESSAGE_US: u64 = 10_000;
-pub(super) const MESSAGE_BURST: u64 = 1_000;
+/// The first byte of a CBOR array with 0 to 22 items. The reply is put before the items, and they still fit that byte.
+const SHORT_ARRAY: std::ops::Range<u8> = 0x80..0x97;
+
+/// CBOR's null: the answer to a payment that calls no program.
+const NULL: u8 = 0xf6;
 
 impl Call {
     /// The shard's objects. An upgrade has no outbound effects, because it must be possible to undo it.
@@ -46,8 +49,12 @@ impl Call {
         self.get(&counters_key(object)).and_then(decode).unwrap_or_default()
     }
 
-    fn set_counters(&mut self, counters: Counters) {
-        self.changes.insert(counters_key(&self.context.object), Some(counters.to_bytes().into()));
+    /// Changes an object's counters, if this call succeeds.
+    pub(super) fn count<T>(&mut self, object: Address, change: impl FnOnce(&mut Counters) -> T) -> T {
+        let mut counters = self.counters_of(&object);
+        let answer = change(&mut counters);
+        self.changes.insert(counters_key(&object), Some(counters.to_bytes().into()));
+        answer
     }
 
     /// Checks that this call may act, and takes the fuel.
@@ -56,76 +63,99 @@ impl Call {
         if self.is_query { Err(read_only()) } else { self.store(Expense::Effect, price, bytes) }
     }
 
-    /// The object's counters, as a program reads them.
-    fn read_counters(&mut self) -> Result<Counters, Failure> {
+    /// What the object can spend.
+    pub(super) fn balance(&mut self) -> Result<Amount, Failure> {
         self.spend(Expense::Read, READ_FUEL, 0)?;
         let key = counters_key(&self.context.object);
         self.reads.push((key.to_vec(), key.to_vec()));
-        Ok(self.counters())
+        Ok(self.counters().balance)
     }
 
-    /// What the object can spend.
-    pub(super) fn balance(&mut self) -> Result<Amount, Failure> {
-        Ok(self.read_counters()?.balance)
-    }
-
-    /// How many of its messages have come back without having run.
-    pub(super) fn undelivered(&mut self) -> Result<u64, Failure> {
-        Ok(self.read_counters()?.undelivered)
-    }
-
-    /// Pays the amount and the fee from the object's balance. An amount of 0 does nothing.
+    /// Pays the amount and the fee from the object's balance. The memo may be a call. An amount of 0 does nothing.
     pub(super) fn transfer(&mut self, payee: Address, amount: Amount, memo: Vec<u8>) -> Result<(), Failure> {
         self.act(SEND_FUEL, memo.len())?;
         if amount == Amount::ZERO {
+            self.latest = Some((payee, None));
             return Ok(());
         }
-        let checked = check_form(&self.context.object, &payee, amount, memo.len());
+        let checked = check_form(&self.context.object, &payee, amount, &memo);
         checked.map_err(|error| refuse("bad_payment", error.to_string()))?;
         self.send(payee, amount, Content::Memo(Bounded::truncated(memo)))
     }
 
-    /// Returns a part of the payment that this call receives. Like any return it costs no fee, and cannot be refused.
-    pub(super) fn give_back(&mut self, amount: Amount, memo: &str) -> Result<(), Failure> {
-        self.act(SEND_FUEL, memo.len())?;
-        if amount == Amount::ZERO {
-            return Ok(());
-        }
-        self.send(self.context.caller, amount, Content::Returned(Bounded::truncated(memo.into())))
-    }
-
-    /// Sends a message to an object of any shard.
-    pub(super) fn message(&mut self, to: Address, method: u32, arguments: Vec<u8>) -> Result<(), Failure> {
+    /// Sends a message without money to an object of any shard.
+    pub(super) fn message(&mut self, to: Address, method: u32, arguments: &[u8]) -> Result<(), Failure> {
         self.act(SEND_FUEL, arguments.len())?;
         if !to.is_object() {
             return Err(refuse("unknown_object", "only objects get messages, and this is the address of a key"));
         }
-        let arguments = Bounded::new(arguments).map_err(|_| refuse("too_long", "a message has at most 1 KiB"))?;
-        self.count_message(self.context.object)?;
-        self.send(to, Amount::ZERO, Content::Message(method, arguments))
+        let memo = call_memo(method, arguments).ok_or_else(|| refuse("too_long", "a message has at most 1 KiB"))?;
+        self.send(to, Amount::ZERO, Content::Memo(memo))
     }
 
-    /// Counts a message or a creation against an object's rate. Returns a number that is higher each time.
-    pub(super) fn count_message(&mut self, object: Address) -> Result<u64, Failure> {
-        let (now, mut counters) = (self.context.time_us, self.counters_of(&object));
-        counters.messages_us = counters.messages_us.max(now).saturating_add(MESSAGE_US);
-        if counters.messages_us.saturating_sub(now) / MESSAGE_US > MESSAGE_BURST {
-            let text =
-                "an object sends at most 1,000 messages at once, and 100 a second. Creating an object counts as one";
-            return Err(refuse("busy", text));
-        }
-        self.changes.insert(counters_key(&object), Some(counters.to_bytes().into()));
-        Ok(counters.messages_us)
-    }
-
+    /// Sends a credit. A message to an object stays pending until its reply has run.
     pub(super) fn send(&mut self, payee: Address, amount: Amount, content: Content) -> Result<(), Failure> {
-        let (mut counters, fee) = (self.counters(), self.context.fee);
-        let Some(credit) = counters.send(self.context.object, payee, amount, content, fee) else {
-            let text = format!("the object has {} and cannot pay {amount} and the fee of {fee}", counters.balance);
-            return Err(refuse("insufficient_funds", text));
-        };
-        self.set_counters(counters);
+        let (payer, seq) = (self.context.object, self.count(self.context.object, Counters::next_message));
+        let credit = Credit { payer, seq, payment: PaymentId::of_message(&payer, seq), payee, amount, content };
+        self.debit(amount, credit.fee(self.context.fee))?;
+        let memo = credit.memo().filter(|_| payee.is_object());
+        if let Some(memo) = memo {
+            let memo = if credit.call().is_some() { Vec::new() } else { memo.to_vec() };
+            self.add_pending(seq, &Pending { to: payee, memo, ..Pending::default() });
+        }
+        self.latest = Some((payee, memo.map(|_| seq)));
         self.notes.sent.push(credit);
+        Ok(())
+    }
+
+    /// Adds money to the reply that answers this call. Like any reply, it costs no fee and cannot be refused.
+    pub(super) fn refund(&mut self, amount: Amount) -> Result<(), Failure> {
+        self.act(SEND_FUEL, 0)?;
+        self.debit(amount, Amount::ZERO).map(|()| self.refund = amount)
+    }
+
+    fn debit(&mut self, amount: Amount, fee: Amount) -> Result<(), Failure> {
+        self.count(self.context.object, |Counters { balance, .. }| {
+            let short = || {
+                refuse(
+                    "insufficient_funds",
+                    format!("the object has {balance} and cannot pay {amount} and the fee of {fee}"),
+                )
+            };
+            balance.after_paying(amount, fee).ok_or_else(short).map(|left| *balance = left)
+        })
+    }
+
+    fn add_pending(&mut self, number: Seq, pending: &Pending) {
+        self.count(self.context.object, |counters| counters.pending = counters.pending.saturating_add(1));
+        self.changes.insert(pending::key(&self.context.object, number), Some(pending.to_bytes().into()));
+    }
+
+    /// Names the method that takes the reply to this call's latest payment or message. A payment that calls no program is answered at once,
+    /// so a program can treat all its payees alike.
+    pub(super) fn then(&mut self, method: u32, arguments: Vec<u8>) -> Result<(), Failure> {
+        self.act(WRITE_FUEL, arguments.len())?;
+        let (object, bad) = (self.context.object, |text: &str| refuse("bad_then", text));
+        if !self.objects()?.takes_replies(&self.context.program, method) {
+            return Err(bad(&format!("the program has no method `#[reply({method})]`")));
+        }
+        if arguments.len() > MAX_SENT_BYTES || !arguments.first().is_some_and(|head| SHORT_ARRAY.contains(head)) {
+            return Err(bad("`then` takes an array of at most 22 arguments and 1 KiB"));
+        }
+        let (to, number) = self.latest.take().ok_or_else(|| bad("`then` must follow a payment or message"))?;
+        let then = Some((method, arguments));
+        if let Some(key) = number.map(|number| pending::key(&object, number)) {
+            let pending = Pending { then, ..self.get(&key).and_then(decode).unwrap_or_default() };
+            self.changes.insert(key, Some(pending.to_bytes().into()));
+            return Ok(());
+        }
+        let (seq, call) = self.count(object, |counters| (counters.next_message(), counters.next_call()));
+        let (payment, content) =
+            (PaymentId::of_message(&object, seq).reply(), Content::Answer(Bounded::truncated(vec![NULL])));
+        let reply = Some(Credit { payer: to, seq, payment, payee: object, amount: Amount::ZERO, content });
+        self.add_pending(seq, &Pending { to, then, reply, ..Pending::default() });
+        let queued = Queued { time_us: self.context.time_us, call, source: Source::Reply(seq) };
+        self.requests.push((object, Request::Schedule(queued)));
         Ok(())
     }
 
@@ -142,13 +172,14 @@ impl Call {
         if !self.objects()?.offers(&self.context.program, method) {
             return Err(refuse("bad_schedule", format!("the program has no mutator {method} to schedule")));
         }
-        let mut counters = self.counters();
-        if counters.scheduled >= SCHEDULED_MAX {
+        if self.counters().scheduled >= SCHEDULED_MAX {
             return Err(refuse("too_many_calls", format!("at most {SCHEDULED_MAX} scheduled calls wait at an object")));
         }
-        counters.scheduled = counters.scheduled.saturating_add(1);
-        let (call, time_us) = (counters.next_call(), time_us.max(self.context.time_us));
-        self.set_counters(counters);
+        let call = self.count(self.context.object, |counters| {
+            counters.scheduled = counters.scheduled.saturating_add(1);
+            counters.next_call()
+        });
+        let time_us = time_us.max(self.context.time_us);
         let queued = Queued { time_us, call, source: Source::Schedule { method, arguments, every_us, failures: 0 } };
         self.requests.push((self.context.object, Request::Schedule(queued)));
         Ok(call)
@@ -161,21 +192,27 @@ impl Call {
         Ok(())
     }
 
-    /// Calls another object of the shard with the fuel that is left. If that call fails, it has changed nothing and this one goes on.
+    /// Calls another object of the family, or the registry, with the fuel that is left. If that call fails, it has changed nothing and this one goes on.
     ///
     /// # Errors
     /// What ends this call too: no fuel is left, or the chain is too long.
     pub(super) fn invoke(&mut self, object: Address, method: u32, arguments: &[u8]) -> Result<Outcome, Failure> {
         self.spend(Expense::Host, READ_FUEL, arguments.len())?;
+        self.objects()?;
         let outcome = match () {
-            () if !self.objects()?.contains(&object) => Err(refuse("other_shard", "send a message to an object there")),
+            () if object != self.context.registry && object.family() != self.context.object.family() => {
+                Err(refuse("other_family", "send that object a message, or create one of the two with `--near`"))
+            }
             () if object == self.context.registry && self.chain.contains(&object) => {
                 Err(refuse("not_allowed", "`init` cannot create objects. Schedule a call that does"))
             }
             () if object == self.context.object || self.chain.contains(&object) => {
                 Err(refuse("reentrant", "an object occurs only once in a chain of calls"))
             }
-            () => self.nest(object, self.context.object, |shard, inner| shard.call(inner, method, arguments))?,
+            () => {
+                let nested = NestedCall { object, caller: self.context.object, method };
+                self.nest(nested, |shard, inner| shard.call(inner, method, arguments))?
+            }
         };
         let Err(failure) = outcome else { return Ok(outcome) };
         Ok(Err(match failure.cause {
@@ -190,14 +227,13 @@ impl Call {
         }))
     }
 
-    /// Lets `enter` run a call of `object` inside this one, and takes over what it has done.
+    /// Lets `enter` run a call inside this one, and takes over what it has done.
     ///
     /// # Errors
     /// As for [`Call::invoke`].
     pub(super) fn nest(
         &mut self,
-        object: Address,
-        caller: Address,
+        nested: NestedCall,
         enter: impl FnOnce(&dyn Shard, Call) -> Called,
     ) -> Result<Outcome, Failure> {
         self.pay(CHANGE_FUEL.saturating_mul(u64::try_from(self.changes.len()).unwrap_or(u64::MAX)), 0)?;
@@ -209,9 +245,11 @@ impl Call {
         let (is_query, changes, seed) = (self.is_query, self.changes.clone(), self.context.seed);
         // Each nested call finds less fuel left, and so gets a seed of its own.
         let seed = if is_query { seed } else { hash::hash_of(Domain::OperationSeed, &(seed, self.fuel)) };
-        let context = Context { object, caller, seed, ..self.context };
+        let context =
+            Context { object: nested.object, caller: nested.caller, seed, amount: Amount::ZERO, ..self.context };
         let inner = Call { is_query, chain, changes, ..Call::new(context, self.states(), self.fuel) };
-        let Called { outcome, changes, reads, fuel, bill, notes, requests, .. } = enter(self.objects()?, inner);
+        let Called { outcome, changes, reads, fuel, bill, mut notes, requests, .. } = enter(self.objects()?, inner);
+        notes.calls.splice(0..0, outcome.is_ok().then_some(nested));
         self.reads.extend(reads);
         self.bill.include(&bill);
         self.fuel = std::mem::take(&mut self.fuel).checked_sub(fuel).ok_or_else(out_of_fuel)?;

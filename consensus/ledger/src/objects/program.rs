@@ -16,12 +16,17 @@ pub trait Program: Send + Sync {
     /// What it offers: see [`Description`](super::Description).
     fn description(&self) -> &str;
 
-    /// Whether operations, messages and other objects may call a method. Only the ledger calls `init`, the upgrade and the receiver.
+    /// Whether operations, messages and other objects may call a method. Only the ledger calls `init`, the upgrade, the receiver and the methods for replies.
     fn offers(&self, method: u32) -> bool {
         method != UPGRADE
     }
 
-    /// The method that takes payments.
+    /// Whether a message that calls this method may carry money.
+    fn is_payable(&self, _method: u32) -> bool {
+        false
+    }
+
+    /// The method that takes plain payments.
     fn receiver(&self) -> Option<u32> {
         None
     }

@@ -1,6 +1,6 @@
 //! Each object's balance, and its queue of pending calls.
 //!
-//! A cut files the payments and messages that it brings for objects as *arrivals*. A `Deliver` item moves them into the *queue* of their object,
+//! A cut files the messages and replies that it brings for objects as *arrivals*. A `Deliver` item moves them into the *queue* of their object,
 //! where its scheduled calls are too. A `Due` item takes the first call of a queue. Objects take turns, so none waits for the whole queue of another.
 //!
 //! All of it is part of the objects' states, under the address of zeros, which no object has. Numbers in keys are big endian, times microseconds.
@@ -11,24 +11,30 @@
 //! | `c`, object | [`Counters`] |
 //! | `e`, object | [`Failing`] |
 //! | `f` | the shard's [`Budget`] |
+//! | `m`, object, number | [`Pending`] |
 //! | `n` | the time of the newest entry |
 //! | `o`, object | the time of its turn, if its queue has a call |
 //! | `q`, object, time, call | [`Queued`] |
 //! | `s`, object, call | time and method of a scheduled call |
 //! | `t`, time, object | the time and the object: the turns in their order |
+//! | `w`, time, object, call | the same three: the messages in all queues, oldest first |
 
-use super::size::{Charge, Storage, Tally, Usage, row_cost};
+use super::pending::{self, Pending};
+use super::size::{Charge, Tally, Usage, row_cost};
 use super::state::{Bytes, Changes, States, apply, decode};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::budget::Budget;
 use smt_consensus::ports::Task;
-use smt_types::credit::{Content, Credit};
+use smt_types::credit::Credit;
 use smt_types::log::Item;
 use smt_types::operation::Failure;
-use smt_types::{Address, Amount, Canonical, Domain, Epoch, PaymentId, Seq, hash};
+use smt_types::{Address, Amount, Canonical, Epoch, Seq};
 
-/// Most arrivals that one `Deliver` item moves.
+/// Most arrivals that one `Deliver` item moves, and most messages that it lets expire.
 const DELIVER_MAX: usize = 512;
+
+/// A message that has not run so long after its cut expires, microseconds. Replies wait for any time.
+const WAIT_US: u64 = 60_000_000;
 
 /// Longest pause of a repeated call that keeps failing, unless its period is longer.
 pub(super) const BACK_OFF_US_MAX: u64 = 60_000_000;
@@ -40,30 +46,24 @@ pub(super) struct Counters {
     pub(super) balance: Amount,
     /// Payments and messages that it has sent.
     pub(super) sent: u64,
-    /// Calls that have entered its queue.
+    /// Calls that have entered its queue, and objects that it has created.
     calls: u64,
     /// Scheduled calls that are in its queue.
     pub(super) scheduled: u32,
-    /// When its last message would have left, had all left at the steady rate.
-    pub(super) messages_us: u64,
-    /// Its messages that have come back without having run.
-    pub(super) undelivered: u64,
+    /// Its own messages whose replies have not run.
+    pub(super) pending: u32,
 }
 
 impl Counters {
-    /// The next payment or message of `payer`. `fee`: that of the network. `None` if the balance does not cover it.
-    pub(super) fn send(
-        &mut self,
-        payer: Address,
-        payee: Address,
-        amount: Amount,
-        content: Content,
-        fee: Amount,
-    ) -> Option<Credit> {
-        let (seq, left) = (Seq(self.sent), self.balance.after_paying(amount, content.fee(fee))?);
-        (self.balance, self.sent) = (left, self.sent.checked_add(1)?);
-        let payment = PaymentId(hash::hash_of(Domain::ObjectPayment, &(payer, seq)));
-        Some(Credit { payer, seq, payment, payee, amount, content })
+    /// The number for a new payment or message, from 0.
+    pub(super) fn next_message(&mut self) -> Seq {
+        let next = self.sent.saturating_add(1);
+        Seq(std::mem::replace(&mut self.sent, next))
+    }
+
+    /// Adds money that the object's account has been credited with.
+    pub(super) fn receive(&mut self, amount: Amount) {
+        self.balance = self.balance.checked_add(amount).expect("the object's account holds both");
     }
 
     /// The number for a new call, from 1.
@@ -82,34 +82,29 @@ pub(super) struct Queued {
 }
 
 impl Queued {
-    /// What its rows cost.
+    /// What its rows cost the object. A message takes one of the shard's places instead, and a reply the room that its message has reserved.
     pub(super) fn cost(&self, object: &Address) -> u64 {
-        let index = match self.source {
-            Source::Schedule { method, .. } => {
-                row_cost(scheduled_key(object, self.call).len(), (self.time_us, method).to_bytes().len())
-            }
-            Source::Credit(_) => 0,
-        };
+        let Source::Schedule { method, .. } = self.source else { return 0 };
+        let index = row_cost(scheduled_key(object, self.call).len(), (self.time_us, method).to_bytes().len());
         row_cost(queued_key(object, self.time_us, self.call).len(), self.to_bytes().len()).saturating_add(index)
     }
 }
 
-/// Who pays for a row under the address of zeros: an object, for each call in its queue.
+/// Who pays for a row under the address of zeros: an object, for its scheduled calls and its pending messages.
 pub(super) fn charge(full: &[u8], value: &[u8]) -> Option<Charge> {
-    let object = Address(*full.get(32..)?.strip_prefix(b"q")?.first_chunk()?);
-    let queued: Queued = decode(value)?;
-    let usage = match queued.source {
-        Source::Schedule { .. } => Usage { other: queued.cost(&object), ..Usage::default() },
-        Source::Credit(_) => Usage { arrivals: queued.cost(&object), ..Usage::default() },
-    };
-    Some((object, usage))
+    let Some(rest) = full.get(32..)?.strip_prefix(b"q") else { return pending::charge(full, value) };
+    let object = Address(*rest.first_chunk()?);
+    let other = decode::<Queued>(value)?.cost(&object);
+    (other > 0).then_some((object, Usage { other, ..Usage::default() }))
 }
 
 /// Why a call is in a queue.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub(super) enum Source {
-    /// A payment or message has arrived.
-    Credit(Credit),
+    /// A message has arrived.
+    Message(Credit),
+    /// The reply to the object's message with this number has arrived.
+    Reply(Seq),
     /// The object has scheduled it. `every_us`: 0 if it runs once. `failures`: how often it has failed in a row.
     Schedule { method: u32, arguments: Vec<u8>, every_us: u64, failures: u32 },
 }
@@ -117,6 +112,7 @@ pub(super) enum Source {
 /// What a program wants done to its queue, if its operation succeeds.
 #[derive(Clone, Debug)]
 pub(super) enum Request {
+    /// Adds a scheduled call, or a reply that is there at once.
     Schedule(Queued),
     Cancel(u64),
     /// The object gets a new program, so its failing call need not wait any longer.
@@ -158,11 +154,15 @@ fn scheduled_key(object: &Address, call: u64) -> Bytes {
     key(b's', &[&object.0, &call.to_be_bytes()])
 }
 
+fn waiting_key(object: &Address, time_us: u64, call: u64) -> Bytes {
+    key(b'w', &[&time_us.to_be_bytes(), &object.0, &call.to_be_bytes()])
+}
+
 fn arrival_key(epoch: Epoch, number: u64) -> Bytes {
     key(b'a', &[&epoch.0.to_be_bytes(), &number.to_be_bytes()])
 }
 
-/// A payment or message that a cut has brought.
+/// A message or reply that a cut has brought.
 #[derive(BorshSerialize, BorshDeserialize)]
 struct Arrival {
     epoch: Epoch,
@@ -185,9 +185,20 @@ pub(super) fn waiting(states: &States) -> usize {
     states.with_prefix(key(b'a', &[])).count()
 }
 
-/// How many arrivals an entry has taken. Only cuts add any.
-pub(super) fn delivered(changes: &Changes) -> usize {
-    changes.range(key(b'a', &[])..key(b'b', &[])).count()
+/// The receiver of each message that has not run, whether it is an arrival or in a queue.
+pub(super) fn receivers(states: &States) -> impl Iterator<Item = Address> {
+    let arrived = rows::<Arrival>(states, key(b'a', &[])).filter(|arrival| !arrival.credit.is_reply());
+    arrived.map(|arrival| arrival.credit.payee).chain(messages(states).map(|(_, object, _)| object))
+}
+
+/// The messages in all queues, oldest first: the time of each, its receiver, and its number there.
+pub(super) fn messages(states: &States) -> impl Iterator<Item = (u64, Address, u64)> {
+    rows(states, key(b'w', &[]))
+}
+
+/// Those of them that have expired at `now_us`.
+fn expired(states: &States, now_us: u64) -> impl Iterator<Item = (u64, Address, u64)> {
+    messages(states).take_while(move |(time_us, _, _)| time_us.saturating_add(WAIT_US) <= now_us)
 }
 
 /// The values of the keys that begin with `prefix`, in key order.
@@ -240,7 +251,9 @@ pub(super) fn budget(states: &States) -> Budget {
 /// The oldest delivery, then the first calls of up to `limit` objects whose turn has come at `until_us`, in the order of their turns.
 pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterator<Item = Task> {
     let deliver = |Arrival { epoch, time_us, .. }| Task { time_us, item: Item::Deliver { epoch } };
+    let expire = |(time_us, _, _)| Task { time_us, item: Item::Deliver { epoch: Epoch(0) } };
     let delivery = rows(states, key(b'a', &[])).next().map(deliver);
+    let delivery = delivery.or_else(|| expired(states, until_us).next().map(expire));
     let turns = rows::<(u64, Address)>(states, key(b't', &[])).take_while(move |(time_us, _)| *time_us <= until_us);
     let first = |(time_us, object)| {
         heads(states, &object).next().map(|(_, call)| Task { time_us, item: Item::Due { object, call } })
@@ -250,7 +263,6 @@ pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterat
 
 /// Changes the rows while an entry runs.
 pub(super) struct Queues<'a> {
-    pub(super) storage: Storage,
     pub(super) states: &'a mut States,
     /// Gets the keys that change.
     pub(super) changed: &'a mut Vec<Bytes>,
@@ -315,20 +327,34 @@ impl Queues<'_> {
         arrivals.into_iter().map(take).collect()
     }
 
-    /// Adds an arrival to its payee's queue. It keeps the time of its cut, and so its order.
-    pub(super) fn enqueue(&mut self, time_us: u64, credit: Credit) {
-        let object = credit.payee;
-        let call = self.count(&object, Counters::next_call);
-        self.push(&object, &Queued { time_us, call, source: Source::Credit(credit) });
-        self.keep_turn(&object);
+    /// Adds an arrival to an object's queue. It keeps the time of its cut, and so its order.
+    pub(super) fn enqueue(&mut self, object: &Address, time_us: u64, source: Source) {
+        let call = self.count(object, Counters::next_call);
+        self.push(object, &Queued { time_us, call, source });
+        self.keep_turn(object);
     }
 
-    /// Whether the payee's quota has room for this payment or message in its queue. The registry has none for
-    /// messages: they could only keep out the payments that buy storage.
-    pub(super) fn has_room(&self, credit: &Credit) -> bool {
-        let queued = Queued { time_us: 0, call: 0, source: Source::Credit(credit.clone()) };
-        (credit.is_payment() || credit.payee != self.storage.registry)
-            && self.storage.has_room(self.states, &credit.payee, queued.cost(&credit.payee))
+    /// Removes the oldest messages that have expired, wherever they are in their queues.
+    pub(super) fn take_expired(&mut self) -> Vec<Credit> {
+        let expired: Vec<_> = expired(self.states, self.now()).take(DELIVER_MAX).collect();
+        let take = |(time_us, object, call)| {
+            let queued: Queued = self.get(&queued_key(&object, time_us, call))?;
+            self.unqueue(&object, &queued);
+            self.keep_turn(&object);
+            if let Source::Message(message) = queued.source { Some(message) } else { None }
+        };
+        expired.into_iter().filter_map(take).collect()
+    }
+
+    /// Changes the row of a pending message.
+    pub(super) fn set_pending(&mut self, object: &Address, number: Seq, pending: &Pending) {
+        self.put(pending::key(object, number), pending);
+    }
+
+    /// Ends a pending message whose reply calls no method.
+    pub(super) fn end_pending(&mut self, object: &Address, number: Seq) {
+        self.remove(pending::key(object, number));
+        self.count(object, |counters| counters.pending = counters.pending.saturating_sub(1));
     }
 
     /// Does what a program has asked for.
@@ -347,12 +373,20 @@ impl Queues<'_> {
 
     fn push(&mut self, object: &Address, queued: &Queued) {
         self.put(queued_key(object, queued.time_us, queued.call), queued);
-        if let Source::Schedule { method, .. } = queued.source {
-            self.put(scheduled_key(object, queued.call), &(queued.time_us, method));
+        let Queued { time_us, call, .. } = *queued;
+        match queued.source {
+            Source::Schedule { method, .. } => self.put(scheduled_key(object, call), &(time_us, method)),
+            Source::Message(_) => self.put(waiting_key(object, time_us, call), &(time_us, *object, call)),
+            Source::Reply(_) => {}
         }
     }
 
-    /// Removes a scheduled call. Payments and messages cannot be removed so.
+    fn unqueue(&mut self, object: &Address, queued: &Queued) {
+        self.remove(queued_key(object, queued.time_us, queued.call));
+        self.remove(waiting_key(object, queued.time_us, queued.call));
+    }
+
+    /// Removes a scheduled call. Messages and replies cannot be removed so.
     fn cancel(&mut self, object: &Address, call: u64) {
         let Some(time_us) = scheduled_us(self.states, object, call) else { return };
         self.remove(scheduled_key(object, call));
@@ -363,7 +397,7 @@ impl Queues<'_> {
     /// Takes the first call of a queue, which is about to run. One that repeats comes back at its next time after now: missed times are skipped.
     pub(super) fn pop(&mut self, object: &Address, first: &Queued) {
         let now = self.now();
-        self.remove(queued_key(object, first.time_us, first.call));
+        self.unqueue(object, first);
         if let Source::Schedule { every_us, .. } = first.source {
             match now.saturating_sub(first.time_us).checked_rem(every_us) {
                 Some(late) => {

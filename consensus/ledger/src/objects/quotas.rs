@@ -3,8 +3,8 @@
 use super::charges::charge;
 use super::live::LiveObjects;
 use super::price::price_of;
-use super::queue;
-use super::records::{self, former_key, program_key, programs_used};
+use super::queue::{self, Counters, Queued, Source};
+use super::records::{self, program_key, programs_used};
 use super::registry::managed_object;
 use super::size::{self, Quota, Tally, Usage, units_key, users_key};
 use super::state::{Bytes, States, decode, full_key};
@@ -67,12 +67,6 @@ impl LiveObjects {
         records::uploads(&self.registry, &self.states, uploader, limit)
     }
 
-    /// Who has removed this object. Only networks without prices remember that, because they have no fee account for money that returns to it.
-    #[must_use]
-    pub fn former_owner(&self, object: &Address) -> Option<Address> {
-        decode(self.states.get(full_key(&self.registry, &former_key(object)).as_slice())?)
-    }
-
     /// Counts all rows again. Each holder's usage must be the cost of its rows and fit its quota, the units must add up and stay below the cap,
     /// the registry's balance must hold all deposits, and each object's account its balance. `account`: a balance at the newest cut.
     ///
@@ -120,8 +114,15 @@ impl LiveObjects {
         require(is_right, || format!("quotas have {units} units, {in_use} are on record, and the cap is {cap}"))?;
         let held = queue::counters(&self.states, &self.registry).balance;
         require(u128::from(held.0) >= deposits, || format!("the registry has {held} for deposits of {deposits}"))?;
+        let is_message = |queued: &Queued| matches!(queued.source, Source::Message(_));
+        let queued = self.ledger_rows(b'q').filter_map(|(_, row)| decode(row)).filter(is_message).count();
+        let indexed = queue::messages(&self.states).count();
+        require(queued == indexed, || format!("the queues have {queued} messages, and their index has {indexed}"))?;
         holders(b'c').try_for_each(|object| {
-            let (balance, account) = (queue::counters(&self.states, &object).balance, account(&object));
+            let (Counters { balance, pending, .. }, account) =
+                (queue::counters(&self.states, &object), account(&object));
+            let counted = self.pending_messages(&object).count();
+            require(counted == pending as usize, || format!("{object:?} has miscounted its messages"))?;
             require(exists(&object), || format!("{object:?} has counters, and is no object"))?;
             require(balance <= account, || format!("{object:?} can spend {balance}, and its account has {account}"))
         })

@@ -7,7 +7,6 @@
 //! | `object`, object | [`Instance`] | the object |
 //! | `upgrade`, object | nothing: the object's upgrade or removal is going on | the object |
 //! | `turn` | the object whose upgrade has gone on last | |
-//! | `former`, object | the owner of an object that was removed, on a network without prices | that owner |
 
 use super::instance::Instance;
 use super::size::{Charge, OBJECT_BYTES, Usage, compiled_cost, row_cost};
@@ -43,10 +42,6 @@ pub(super) fn program_key(program: &Digest) -> Vec<u8> {
 #[must_use]
 pub fn object_key(object: &Address) -> Vec<u8> {
     key("object", &[&object.0])
-}
-
-pub(super) fn former_key(object: &Address) -> Vec<u8> {
-    key("former", &[&object.0])
 }
 
 /// Among all states: key of an object's mark that an upgrade is going on. Without an object, what all these keys begin with.
@@ -118,7 +113,6 @@ pub(super) fn charge(key: &[u8], value: &[u8], cost: u64) -> Option<Charge> {
             let reserved = closed.map_or(0, |upgrade| upgrade.reserved);
             Some((address(rest.get(1..)?)?, Usage { reserved, ..other(OBJECT_BYTES) }))
         }
-        b"former" => Some((address(value)?, other(cost))),
         _ => None,
     }
 }

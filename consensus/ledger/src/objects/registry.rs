@@ -7,14 +7,15 @@ use super::bill::Expense;
 use super::built_in::{answer, read};
 use super::call::{Call, WRITE_FUEL};
 use super::creation::NO_ARGUMENTS;
-use super::description::{INIT, UPGRADE};
+use super::description::{INIT, MethodKind, UPGRADE};
 use super::failure::{invalid_arguments, refuse, unknown_method, unknown_object};
 use super::instance::{Instance, Step, Upgrade};
 use super::price::read_memo;
 use super::program::Program;
 use super::programs::Programs;
-use super::queue::{Request, counters, counters_key, queue, scheduled_methods};
+use super::queue::{Counters, Request, counters, counters_key, queue, scheduled_methods};
 use super::records::{PART_BYTES, PARTS_MAX, Published, key, object_key, part_key, program_key};
+use super::removal::check_no_pending;
 use super::size::{Quota, Storage, quota_key, usage, users_key};
 use super::state::{Changes, decode, full_key};
 use ciborium::Value;
@@ -39,10 +40,10 @@ pub const NO_QUOTA: &str = "this key has no storage quota in this shard, so it c
 /// The object whose owner may make this call without a quota: the object's own deposit stands for the key, which thus never has to pay to
 /// get money back. It reads only the beginning of the arguments, in their shortest form, because admission asks too.
 pub(super) fn managed_object(method: u32, arguments: &[u8]) -> Option<Address> {
-    use RegistryMethod::{Cancel, Release, Remove, Seal};
+    use RegistryMethod::{Cancel, HandOver, Release, Remove, Seal};
     // An array of one or two items, and a string of 32 bytes.
     let [0x81 | 0x82, 0x58, 32, rest @ ..] = arguments else { return None };
-    let is_managing = [Cancel, Seal, Release, Remove].into_iter().any(|managing| managing as u32 == method);
+    let is_managing = [Cancel, Seal, Release, Remove, HandOver].into_iter().any(|managing| managing as u32 == method);
     rest.first_chunk().copied().map(Address).filter(|object| is_managing && object.is_object())
 }
 
@@ -102,10 +103,10 @@ impl Registry {
         answer(&())
     }
 
-    fn create(&self, call: &mut Call, program: Digest, arguments: &[u8]) -> Outcome {
+    fn create(&self, call: &mut Call, program: Digest, arguments: &[u8], near: Option<Address>) -> Outcome {
         self.check_published(call, &program)?;
         let has_init = self.programs.get(&program).is_some_and(|module| module.description.init().is_some());
-        let object = call.add_object(self.shard, program)?;
+        let object = call.add_object(self.shard, program, near)?;
         call.initialise(&self.storage, object, has_init, arguments)?;
         answer(&Value::Bytes(object.0.to_vec()))
     }
@@ -146,6 +147,30 @@ impl Registry {
         answer(&())
     }
 
+    fn hand_over(call: &mut Call, object: Address, owner: Address) -> Outcome {
+        let found = Registry::own_at_rest(call, &object)?;
+        // The storage no longer goes back to an object that has created it, because that may belong to the former owner. But no owner may
+        // divert the storage of a sealed object.
+        let instance = Instance { owner, creator: found.creator.filter(|_| found.is_sealed), ..found };
+        if owner == object {
+            return Err(invalid_arguments("an object cannot own itself. To give it up, seal it"));
+        }
+        if owner == Address::default() {
+            return Err(invalid_arguments("nobody has the address of zeros. To give an object up, seal it"));
+        }
+        if owner.is_object() && owner.family() != object.family() {
+            return Err(refuse(
+                "other_family",
+                "an object can own only objects of its family: create it with `--near`",
+            ));
+        }
+        if owner.is_object() {
+            Registry::find(call, &owner)?;
+        }
+        call.write(&object_key(&object), Some(&instance.to_bytes()))?;
+        answer(&())
+    }
+
     fn upgrade(&self, call: &mut Call, object: Address, program: Digest) -> Outcome {
         let mut instance = Registry::own_unsealed(call, &object)?;
         self.check_published(call, &program)?;
@@ -160,6 +185,11 @@ impl Registry {
         // A developer cannot cancel the SDK's own calls, so the queue drops those when they are due.
         let gone = scheduled.into_iter().find(|method| *method < INIT && !new.offers(*method));
         against.extend(gone.map(|method| format!("a call of method {method} is scheduled: keep that method")));
+        if counters(call.states(), &object).pending > 0 {
+            let replies = old.description.methods.iter().filter(|method| method.kind == MethodKind::Reply);
+            let gone = replies.map(|method| method.id).filter(|id| new.description.method(*id).is_none());
+            against.extend(gone.map(|id| format!("messages are pending: keep method {id}, which takes replies")));
+        }
         if !against.is_empty() {
             return Err(refuse("does_not_fit", against.join("; ")));
         }
@@ -197,16 +227,14 @@ impl Registry {
     }
 
     /// Takes a payment. If this fails, the whole amount goes back.
-    fn fund(&self, call: &mut Call, (amount, memo, is_returned): (u64, String, bool)) -> Outcome {
-        if !is_returned {
-            let prices = self.prices()?;
-            let usage = "the memo is an address without its prefix, and then perhaps a space and a number of units";
-            let (holder, target) = read_memo(&memo).ok_or_else(|| refuse("bad_memo", usage))?;
-            if holder.is_object() {
-                Registry::find(call, &holder)?;
-            }
-            call.buy(&prices, &holder, target, Amount(amount))?;
+    fn fund(&self, call: &mut Call, (amount, memo, _): (u64, String, bool)) -> Outcome {
+        let prices = self.prices()?;
+        let usage = "the memo is an address without its prefix, and then perhaps a space and a number of units";
+        let (holder, target) = read_memo(&memo).ok_or_else(|| refuse("bad_memo", usage))?;
+        if holder.is_object() {
+            Registry::find(call, &holder)?;
         }
+        call.buy(&prices, &holder, target, Amount(amount))?;
         answer(&())
     }
 
@@ -229,7 +257,8 @@ impl Registry {
 
     fn remove(&self, call: &mut Call, object: Address) -> Outcome {
         let instance = Registry::own_unsealed(call, &object)?;
-        let balance = counters(call.states(), &object).balance;
+        let counters @ Counters { balance, .. } = counters(call.states(), &object);
+        check_no_pending(&counters)?;
         if balance != Amount::ZERO {
             return Err(refuse("not_empty", format!("the object has a balance of {balance}: pay it out first")));
         }
@@ -239,7 +268,7 @@ impl Registry {
         }
         call.set_row(counters_key(&object), None)?;
         call.pay(WRITE_FUEL.saturating_mul(3), 0)?;
-        call.remove_object(&object, instance, true);
+        call.remove_object(&object, instance);
         answer(&())
     }
 
@@ -270,11 +299,22 @@ impl Program for Registry {
             let (payment,) = ciborium::from_reader(arguments).map_err(|_| invalid_arguments("fund takes a payment"))?;
             return self.fund(call, payment);
         }
-        // A program could change another one in the middle of its call.
-        if call.context.caller.is_object() && method != RegistryMethod::Create as u32 {
-            return Err(refuse("not_allowed", "a program can call only `create` of the registry"));
+        // A nested call could change a program in the middle of its own call.
+        if !call.chain.is_empty() && method != RegistryMethod::Create as u32 {
+            return Err(refuse(
+                "not_allowed",
+                "a program can call only `create` of the registry. Send a message for the others",
+            ));
         }
         let caller = call.context.caller;
+        let for_keys = [RegistryMethod::Upload, RegistryMethod::Publish, RegistryMethod::RemoveProgram];
+        if caller.is_object() && for_keys.iter().any(|for_keys| *for_keys as u32 == method) {
+            return Err(refuse("not_allowed", "only keys publish and remove programs"));
+        }
+        // An object of another shard has no record and no quota here.
+        if !self.shard.contains(&caller) && caller.is_object() {
+            return Err(refuse("other_shard", "an object can use only the registry of its own shard"));
+        }
         if self.storage.capacity(&caller, call.tallied::<Quota>(&quota_key(&caller))?) == 0 {
             let object = managed_object(method, arguments).ok_or_else(|| refuse("no_quota", NO_QUOTA))?;
             Registry::own(call, &object)?;
@@ -293,14 +333,15 @@ impl Program for Registry {
                 self.publish(call, Digest(hash(program)?), parts)
             }
             3 => {
-                let usage = "create takes [program] or [program, arguments]: bytes and bytes";
+                let usage =
+                    "create takes [program], [program, arguments] or [program, arguments, near], all of them bytes";
                 let alone = read(arguments, 1, usage).map(|(program,)| (program, Value::from(NO_ARGUMENTS)));
-                let (program, arguments): (Value, Value) = alone.or_else(|_| read(arguments, 2, usage))?;
-                self.create(
-                    call,
-                    Digest(hash(program)?),
-                    &arguments.into_bytes().map_err(|_| invalid_arguments(usage))?,
-                )
+                let two =
+                    alone.or_else(|_| read(arguments, 2, usage)).map(|(program, arguments)| (program, arguments, None));
+                let (program, arguments, near): (Value, Value, Option<Value>) =
+                    two.or_else(|_| read(arguments, 3, usage))?;
+                let arguments = arguments.into_bytes().map_err(|_| invalid_arguments(usage))?;
+                self.create(call, Digest(hash(program)?), &arguments, near.map(hash).transpose()?.map(Address))
             }
             4 => {
                 let usage = "upgrade takes [object, program]: bytes and bytes";
@@ -330,6 +371,11 @@ impl Program for Registry {
             10 => {
                 let (program,): (Value,) = read(arguments, 1, "remove_program takes [program]: bytes")?;
                 self.remove_program(call, Digest(hash(program)?))
+            }
+            12 => {
+                let (object, owner): (Value, Value) =
+                    read(arguments, 2, "hand_over takes [object, owner]: bytes and bytes")?;
+                Registry::hand_over(call, Address(hash(object)?), Address(hash(owner)?))
             }
             _ => Err(unknown_method(method)),
         }

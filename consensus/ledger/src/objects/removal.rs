@@ -1,20 +1,29 @@
 //! Ends an object, because its owner removes it or because it destroys itself.
 //!
-//! The object ceases to exist at once. Later items of the log return what waits in its queue (`scheduled.rs`), and delete the rest
+//! The object ceases to exist at once. Later items of the log refuse the messages that wait in its queue (`scheduled.rs`), and delete the rest
 //! (`upgrade.rs`).
 
 use super::call::Call;
 use super::failure::{refuse, unknown_object};
 use super::instance::{Instance, Step, Upgrade};
 use super::outbound::SEND_FUEL;
-use super::records::{former_key, instance_key, upgrade_key};
-use super::state::{decode, full_key};
+use super::queue::Counters;
+use super::records::{instance_key, upgrade_key};
+use super::state::decode;
 use smt_types::credit::Content;
 use smt_types::operation::Failure;
-use smt_types::{Address, Amount, Bounded, Canonical};
+use smt_types::{Address, Amount, Canonical};
 
-/// The memo with which the owner gets the balance.
-const MEMO: &str = "object destroyed";
+/// Refuses to end an object with pending messages, because their replies may bring money back.
+pub(super) fn check_no_pending(counters: &Counters) -> Result<(), Failure> {
+    match counters.pending {
+        0 => Ok(()),
+        count => Err(refuse(
+            "pending",
+            format!("the object cannot end before the replies to its messages have run ({count} pending)"),
+        )),
+    }
+}
 
 impl Call {
     /// The record of an object that exists at this point of the operation.
@@ -36,21 +45,20 @@ impl Call {
     pub(super) fn remove_own_object(&mut self) -> Result<(), Failure> {
         let (object, counters) = (self.context.object, self.counters());
         let instance = self.instance(&self.context.registry, &object).ok_or_else(unknown_object)?;
+        check_no_pending(&counters)?;
         if counters.balance != Amount::ZERO {
-            // A return costs no fee, so even the smallest balance can leave.
-            self.send(instance.owner, counters.balance, Content::Returned(Bounded::truncated(MEMO.into())))?;
+            // It travels as a reply, so even the smallest balance can leave, and an owner that is an object cannot send it back.
+            let content = Content::refusal("destroyed", "the object has been destroyed, and this is its balance");
+            self.send(instance.owner, counters.balance, content)?;
         }
-        self.remove_object(&object, instance, counters.sent > 0);
+        self.remove_object(&object, instance);
         Ok(())
     }
 
-    /// Marks an object as removed. `needs_heir`: money may come back to it. Without fees there is no fee account to take that.
-    pub(super) fn remove_object(&mut self, object: &Address, mut instance: Instance, needs_heir: bool) {
+    /// Marks an object as removed.
+    pub(super) fn remove_object(&mut self, object: &Address, mut instance: Instance) {
         let registry = self.context.registry;
         let mut set = |key: Vec<u8>, value: &[u8]| self.changes.insert(key.into(), Some(value.into()));
-        if needs_heir && self.context.fee == Amount::ZERO {
-            set(full_key(&registry, &former_key(object)), &instance.owner.0);
-        }
         instance.upgrade = Some(Upgrade { program: instance.program, step: Step::Remove, reserved: 0 });
         set(upgrade_key(&registry, &object.0), &[]);
         set(instance_key(&registry, object), &instance.to_bytes());

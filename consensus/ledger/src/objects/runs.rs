@@ -3,10 +3,10 @@
 use super::live::{Done, LiveObjects};
 use super::state::{Bytes, Changes};
 use smt_consensus::ports::{Executed, ObjectChanges, Ran, Runner};
+use smt_trie::Key;
 use smt_types::credit::Credit;
 use smt_types::log::Entry;
-use smt_types::operation::outcome_digest;
-use smt_types::{Digest, OperationId};
+use smt_types::proof::Record;
 use std::sync::Arc;
 
 /// Fuel after which a job begins no further entry, because clients wait for the first ones.
@@ -15,9 +15,6 @@ const JOB_FUEL: u64 = 5_000_000;
 /// The same for bytes of answers and events, which the core stores in one step.
 const JOB_BYTES: usize = 1 << 20;
 
-/// An operation that has run: its id, its ordinal, and the hash of its outcome.
-pub(crate) type Settled = (OperationId, u64, Digest);
-
 /// What an entry of the log has done.
 #[derive(Clone, Debug)]
 pub(super) struct Run {
@@ -25,7 +22,8 @@ pub(super) struct Run {
     pub(super) changes: Changes,
     /// Payments and messages of objects.
     pub(super) sent: Vec<Credit>,
-    pub(super) operations: Vec<Settled>,
+    /// The keys of its operations' records.
+    pub(super) operations: Vec<Key>,
 }
 
 /// What a job has done: the content of [`ObjectChanges`].
@@ -40,11 +38,12 @@ impl Run {
     /// `live`: the state after the entry.
     fn of(live: &LiveObjects, done: &Done) -> Run {
         let with_value = |key: &Bytes| (key.clone(), live.states.get_shared(key));
+        let key = |ran: &Ran| Record::of_operation(ran.id, ran.ordinal, &ran.outcome, &ran.notes.events).key();
         Run {
             position: live.ran,
             changes: done.changed.iter().map(with_value).collect(),
             sent: done.ran.iter().flat_map(|ran| ran.notes.sent.clone()).collect(),
-            operations: done.ran.iter().map(|ran| (ran.id, ran.ordinal, outcome_digest(&ran.outcome))).collect(),
+            operations: done.ran.iter().map(key).collect(),
         }
     }
 }

@@ -1,21 +1,19 @@
-//! Runs the log items that no client has signed (`docs/internals/protocol.md`, 9.5). `Deliver` moves incoming payments and messages into
-//! queues or returns them, and `Due` runs the first call of a queue.
+//! Runs the log items that no client has signed (`docs/internals/protocol.md`, 9.5). `Deliver` moves messages and replies into queues, and
+//! `Due` runs the first call of a queue.
 
-use super::built_in::answer;
-use super::call::{Call, Called, Context, MAX_FUEL, Shard, WRITE_FUEL};
+use super::call::{Call, Called, Context, MAX_FUEL, Shard};
 use super::description::INIT;
-use super::failure::{refuse, unknown_object};
+use super::failure::unknown_object;
 use super::live::{Done, LiveObjects};
+use super::messages::unread;
 use super::outbound::SEND_FUEL;
 use super::queue::{self, Failing, Request, Source, failing_key};
 use super::state::decode;
 use super::upgrade::ENTRY_STEPS;
-use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::Task;
-use smt_types::credit::{Content, Credit};
 use smt_types::log::{Item, UPGRADE_STEP};
-use smt_types::operation::{Cause, DueCall, Notes};
-use smt_types::{Address, Amount, Bounded, Epoch};
+use smt_types::operation::{Cause, DueCall};
+use smt_types::{Address, Amount};
 
 /// How long an object that is being upgraded waits for its next turn, microseconds.
 const CLOSED_US: u64 = 250_000;
@@ -59,53 +57,16 @@ impl LiveObjects {
         Some((failing, next_us))
     }
 
-    /// How many of an object's messages have come back without having run.
+    /// How many of an object's messages are pending.
     #[must_use]
-    pub fn undelivered(&self, object: &Address) -> u64 {
-        queue::counters(&self.states, object).undelivered
+    pub fn pending(&self, object: &Address) -> u32 {
+        queue::counters(&self.states, object).pending
     }
 
-    /// How many payments and messages wait to be delivered. Cost: reads a key for each.
+    /// How many messages and replies wait to be delivered. Cost: reads a key for each.
     #[must_use]
     pub fn arrivals(&self) -> usize {
         queue::waiting(&self.states)
-    }
-
-    /// Runs a `Deliver` item. What finds no object, or no room in its queue, goes back at once, and leaves no row. Only then the item has an
-    /// outcome, whose notes are the returns.
-    pub(super) fn deliver(&mut self, epoch: Epoch, done: &mut Done) -> Option<Called> {
-        let mut sent = Vec::new();
-        for (time_us, credit) in self.queues(done).take_arrivals(epoch) {
-            done.fuel = done.fuel.saturating_add(WRITE_FUEL);
-            let exists = self.has(&credit.payee);
-            let calls = !matches!(credit.content, Content::Undelivered(_));
-            if exists && calls && self.queues(done).has_room(&credit) {
-                self.queues(done).enqueue(time_us, credit);
-            } else if let Some(back) = credit.returned() {
-                sent.push(back);
-            } else if exists {
-                self.keep(&credit, done);
-            } else if credit.amount != Amount::ZERO {
-                sent.push(credit.passed_on(self.heir(&credit.payee), Content::Returned(Bounded::default())));
-            }
-        }
-        let notes = Notes { sent, ..Notes::default() };
-        (!notes.sent.is_empty()).then(|| Called { outcome: Ok(Vec::new()), notes, ..Called::failed(unknown_object()) })
-    }
-
-    /// Who gets the payments that come back to an object that has been removed. They never go any further from there.
-    fn heir(&self, object: &Address) -> Address {
-        self.fee_account.or_else(|| self.former_owner(object)).unwrap_or(self.registry)
-    }
-
-    /// Enters a credit into its payee's counters.
-    fn keep(&mut self, credit: &Credit, done: &mut Done) {
-        self.queues(done).count(&credit.payee, |counters| {
-            counters.balance = counters.balance.checked_add(credit.amount).expect("the object's account holds both");
-            if let Content::Undelivered(messages) = credit.content {
-                counters.undelivered = counters.undelivered.saturating_add(messages);
-            }
-        });
     }
 
     /// Runs a `Due` item. Nothing happens unless `call` is the first in the queue of the context's object, and its time has come.
@@ -113,7 +74,7 @@ impl LiveObjects {
         let Context { object, time_us, .. } = context;
         queue::heads(&self.states, &object).next().filter(|(due_us, first)| *first == call && *due_us <= time_us)?;
         let first = queue::queue(&self.states, &object).next()?;
-        // For the work on the queue, and for the payment that may go back.
+        // For the work on the queue, and for the reply.
         done.fuel = done.fuel.saturating_add(SEND_FUEL);
         let closed =
             self.instance(&object).filter(|found| found.upgrade.as_ref().is_some_and(|upgrade| !upgrade.is_open()));
@@ -124,9 +85,13 @@ impl LiveObjects {
         self.queues(done).pop(&object, &first);
         Some(match (first.source, closed) {
             (Source::Schedule { .. }, Some(_)) => return None,
-            (Source::Credit(credit), Some(removed)) => send_back(credit, removed.owner),
+            (Source::Message(message), Some(_)) => unread(message, unknown_object()),
+            (Source::Message(message), None) => self.receive(message, context),
+            (Source::Reply(number), _) => self.run_reply(number, context, done)?,
             (Source::Schedule { method, arguments, failures, .. }, None) => {
-                let called = self.call_due(object, context, DueCall { credit: None, method, arguments });
+                let own = Call::new(Context { caller: object, ..context }, &self.states, MAX_FUEL);
+                let mut called = self.call(own, method, &arguments);
+                called.notes.due = Some(DueCall { credit: None, method, arguments });
                 let mut queues = self.queues(done);
                 match called.outcome.as_ref().err().cloned() {
                     // An upgrade has removed the presence field, and with it the code that could cancel this call.
@@ -142,52 +107,6 @@ impl LiveObjects {
                 }
                 called
             }
-            (Source::Credit(credit), None) => match credit.content.clone() {
-                Content::Message(method, arguments) => {
-                    let arguments = arguments.into_inner();
-                    self.call_due(credit.payer, context, DueCall { credit: Some(credit), method, arguments })
-                }
-                _ => self.receive(credit, context, done),
-            },
         })
     }
-
-    fn call_due(&self, caller: Address, context: Context, due: DueCall) -> Called {
-        let call = Call::new(Context { caller, ..context }, &self.states, MAX_FUEL);
-        let mut called = self.call(call, due.method, &due.arguments);
-        called.notes.due = Some(due);
-        called
-    }
-
-    /// Adds a payment to the balance of its payee and calls the receiver. The money goes back unless that succeeds.
-    fn receive(&mut self, credit: Credit, context: Context, done: &mut Done) -> Called {
-        let Credit { payer, payee, amount, .. } = credit;
-        self.keep(&credit, done);
-        let memo = String::from_utf8_lossy(credit.memo().unwrap_or_default());
-        let is_returned = matches!(credit.content, Content::Returned(_));
-        let arguments = answer(&((amount.0, memo, is_returned),)).unwrap_or_default();
-        let (method, mut called) = match self.find(&payee).map(|found| (found.program.receiver(), found)) {
-            Some((Some(method), found)) => {
-                let call = Call::new(Context { caller: payer, ..context }, &self.states, MAX_FUEL);
-                (method, self.enter(&found, call, method, &arguments))
-            }
-            Some((None, _)) => (0, Called::failed(refuse("no_receiver", "the program takes no payments"))),
-            None => (0, Called::failed(unknown_object())),
-        };
-        if let Some(back) = credit.returned().filter(|_| called.outcome.is_err() && !planted(Bug::KeepRefusedPayment)) {
-            self.queues(done).count(&payee, |counters| {
-                counters.balance = counters.balance.checked_sub(amount).expect("a failed call has spent nothing");
-            });
-            called.notes.sent.push(back);
-        }
-        called.notes.due = Some(DueCall { credit: Some(credit), method, arguments });
-        called
-    }
-}
-
-/// Returns what has waited at an object that destroyed itself. Its own money that had come back goes to its `owner`.
-fn send_back(credit: Credit, owner: Address) -> Called {
-    let back = credit.returned().unwrap_or_else(|| credit.passed_on(owner, credit.content.clone()));
-    let due = DueCall { credit: Some(credit), method: 0, arguments: Vec::new() };
-    Called { notes: Notes { sent: vec![back], due: Some(due), ..Notes::default() }, ..Called::failed(unknown_object()) }
 }

@@ -61,8 +61,8 @@ pub struct Usage {
     pub state: u64,
     /// The least that `state` counts as while an upgrade converts it. That keeps space for the copy, and for restoring it.
     pub reserved: u64,
-    /// Payments and messages in an object's queue.
-    pub arrivals: u64,
+    /// An object's pending messages, with the room for their replies.
+    pub messages: u64,
     /// An object itself and its scheduled calls; a key's parts and programs.
     pub other: u64,
 }
@@ -71,14 +71,14 @@ impl Usage {
     /// All of it.
     #[must_use]
     pub fn bytes(&self) -> u64 {
-        self.state.max(self.reserved).saturating_add(self.arrivals).saturating_add(self.other)
+        self.state.max(self.reserved).saturating_add(self.messages).saturating_add(self.other)
     }
 
     fn combine(self, with: Usage, by: fn(u64, u64) -> u64) -> Usage {
         Usage {
             state: by(self.state, with.state),
             reserved: by(self.reserved, with.reserved),
-            arrivals: by(self.arrivals, with.arrivals),
+            messages: by(self.messages, with.messages),
             other: by(self.other, with.other),
         }
     }
@@ -178,11 +178,5 @@ impl Storage {
             Some(_) if self.is_built_in(holder) => BUILT_IN_BYTES,
             Some(_) => u64::from(quota.units).saturating_mul(UNIT_BYTES),
         }
-    }
-
-    /// Whether an arrival of `bytes` fits into an object's queue. Anybody can send them, so they get only a quarter of the object's space.
-    pub(super) fn has_room(&self, states: &States, object: &Address, bytes: u64) -> bool {
-        let (usage, capacity) = (usage(states, object), self.capacity(object, quota(states, object)));
-        usage.arrivals.saturating_add(bytes) <= capacity / 4 && usage.bytes().saturating_add(bytes) <= capacity
     }
 }

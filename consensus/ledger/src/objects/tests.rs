@@ -10,6 +10,7 @@ mod lanes;
 mod life;
 #[cfg(target_os = "linux")]
 mod memory;
+mod messages;
 mod outbound;
 mod quotas;
 mod sdk;
@@ -314,7 +315,7 @@ fn a_past_operation_runs_again_and_shows_what_it_touched() {
     world.call::<i32>(ANN, counter, 2, &(7,));
     let entries = world.entries[usize::try_from(before.ran()).unwrap()..].to_vec();
     let second = ordinal(before.ran() + 2, 0);
-    let replay = before.replay(entries.into_iter(), second).unwrap();
+    let replay = before.replay(entries.into_iter(), second, counter).unwrap();
     assert_eq!(replay.outcome.unwrap(), cbor(&11));
     assert_eq!(replay.touched, [(b"total\0".to_vec(), Some(cbor(&5)), Some(cbor(&11)))]);
 }

@@ -127,7 +127,9 @@ impl LiveObjects {
             }
             Step::Remove => match self.delete(&object.0, &[]) {
                 changes if changes.is_empty() && heads(&self.states, object).next().is_none() => {
-                    let heir = instance.creator.filter(|creator| self.has(creator)).unwrap_or(instance.owner);
+                    // If an owner that is an object has gone first, the deposit stays with the registry.
+                    let mut heirs = instance.creator.into_iter().chain([instance.owner]);
+                    let heir = heirs.find(|heir| !heir.is_object() || self.has(heir)).unwrap_or(self.registry);
                     let mut changes = hand_back(&self.states, object, &heir);
                     let rows = [instance_key(&self.registry, object).into(), counters_key(object), failing_key(object)];
                     changes.extend(rows.into_iter().filter(|key| self.states.contains_key(key)).map(|key| (key, None)));

@@ -34,14 +34,14 @@ pub(super) fn of_rows(states: &States, changed: &[Bytes], rows: usize) -> u64 {
 }
 
 /// The bytes of a call's outcome and notes, and of its payments and messages on their way.
-pub(super) fn of_call(item: &Item, Called { outcome, notes, .. }: &Called) -> u64 {
+pub(super) fn of_call(Called { outcome, notes, .. }: &Called) -> u64 {
     let outcome = match outcome {
         Ok(answer) => length(answer),
         Err(failure) => length(failure.kind.as_bytes()).saturating_add(length(failure.text.as_bytes())),
     };
     let stored = if *notes == Notes::default() { 0 } else { length(&notes.to_bytes()) };
     // The sender pays for the way there and back. So sending costs far more than delivering, and deliveries keep up.
-    let sent = notes.sent.iter().filter(|_| !matches!(item, Item::Deliver { .. }));
+    let sent = notes.sent.iter().filter(|credit| !credit.is_reply());
     let ways = sent.map(|credit| row_cost(CREDIT_KEY_BYTES, credit.to_bytes().len()).saturating_mul(2));
     ways.chain([outcome, stored]).fold(OUTCOME_BYTES, u64::saturating_add)
 }

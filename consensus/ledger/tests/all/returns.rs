@@ -1,4 +1,4 @@
-//! What a cut does with payments and messages for objects when too many wait.
+//! What a cut does with messages for objects when too many wait.
 
 use crate::common::{NETWORK, owners, value};
 use crate::store::Store;
@@ -14,12 +14,12 @@ fn objects(shard: ShardAddress) -> impl Iterator<Item = Address> {
 }
 
 #[test]
-fn a_full_shard_returns_messages_before_payments_and_folds_what_comes_back() {
+fn a_full_shard_refuses_the_busiest_receiver_first_and_free_messages_before_payments() {
     let [here, there] = [0, 1].map(|index| ShardAddress::new(1, index).unwrap());
     let owner = &owners(1, 1)[0][0];
     let accounts = Bounded::truncated(vec![(owner.address, Amount(100))]);
     let mut genesis = Genesis::development(NETWORK, 1, Bounded::default(), accounts);
-    genesis.limits.arrivals_max = 2;
+    genesis.limits.arrivals_max = 4;
     let (mut ledger, mut store) = (ShardLedger::genesis(&genesis, here).unwrap().0, Store::default());
     store.write(ledger.writes());
     let [object, other] = objects(here).take(2).collect::<Vec<_>>()[..] else { panic!() };
@@ -36,28 +36,28 @@ fn a_full_shard_returns_messages_before_payments_and_folds_what_comes_back() {
             content,
         }
     };
-    let (paid, message) = (Content::default, || Content::Message(1, Bounded::default()));
-    let back = || Content::Returned(Bounded::default());
+    let (paid, message) = (Content::default, || Content::Memo(smt_types::payment::call_memo(1, &[]).unwrap()));
+    // One receiver gets half of the places, and the next one half of the rest. No message is pending, so the reply is forged.
     let first = [credit(object, 0, message()), credit(object, 1, paid()), credit(object, 2, paid())];
-    let second = [credit(other, 4, paid()), credit(object, 8, back()), credit(object, 16, back())];
-    let second = [&second[..], &[credit(object, 0, Content::Undelivered(1))]].concat();
+    let second = [credit(other, 4, paid()), credit(object, 8, paid()), credit(object, 16, Content::refusal("", ""))];
     let signed = owner.pay(0, other, 32);
 
-    for (epoch, count, credits, payments) in [(1, 3, &first[..], vec![]), (2, 7, &second, vec![(&signed).into()])] {
+    for (epoch, count, credits, payments) in [(1, 3, &first[..], vec![]), (2, 6, &second[..], vec![(&signed).into()])] {
         let (value, credits) = (value(here, epoch, &[], &[(there, count, epoch)]), [(there, credits.to_vec())]);
         let mut writes = Vec::new();
         ledger.check_cut(&value, &payments, &credits).unwrap();
         let (arrivals, _) = ledger.decide(&value, &payments, &credits, &mut writes).unwrap();
-        assert_eq!(arrivals.paid.iter().map(|back| back.amount.0).sum::<u64>(), if epoch == 1 { 0 } else { 32 + 4 });
+        assert_eq!(arrivals.paid.iter().map(|back| back.amount.0).sum::<u64>(), if epoch == 1 { 0 } else { 4 + 8 });
         store.write(writes);
     }
-    let returns = [&first[0], &second[0]].map(|credit| credit.returned().unwrap());
+    let returns = [&first[0], &second[0], &second[1]]
+        .map(|credit| credit.refused("shard_busy", "too many messages wait for this object and its shard"));
     let outbox =
         returns.iter().try_fold(Default::default(), |outbox, back| smt_types::credit::Channel::extend(&outbox, back));
     assert_eq!(Some(ledger.outbox(there)), outbox);
-    assert_eq!(ledger.live_objects().arrivals(), 2 + 1, "three returns share a row");
+    assert_eq!(ledger.live_objects().arrivals(), 2 + 1);
     let balances =
         [owner.address, object, other].map(|address| ledger.cut_account(&address).map(|account| account.balance.0));
-    assert_eq!((balances, ledger.supply()), ([Some(100), Some(1 + 2 + 8 + 16), None], Amount(127)));
+    assert_eq!((balances, ledger.supply()), ([Some(68), Some(1 + 2 + 16), Some(32)], Amount(119)));
     assert_eq!(ShardLedger::open(here, &store).unwrap().state_root(), ledger.state_root());
 }

@@ -70,7 +70,7 @@ impl Watch {
     }
 
     /// A replica has executed a cut.
-    pub(super) fn cut(&mut self, node: NodeId, decision: &Decision, delivered: usize, store: &Store) -> Check {
+    pub(super) fn cut(&mut self, node: NodeId, decision: &Decision, store: &Store) -> Check {
         let value = &decision.value;
         let (epoch, digest) = (value.epoch, value.digest());
         let values = &self.cuts.values[&node.shard];
@@ -119,7 +119,7 @@ impl Watch {
         }
         self.cuts.stamp(value.dense, digest)?;
         self.consumes_forged(node, value, store)?;
-        self.execute(value, delivered)?;
+        self.execute(value)?;
         self.keeps_within_supply(node.shard)?;
         self.log_of(value)?;
         self.voids_nothing_final(value)?;

@@ -7,7 +7,7 @@ use crate::hold;
 use crate::shape::Shape;
 use crate::watch::objects::Objects;
 use crate::watch::{Broken, Check, KnownBatch, Watch};
-use smt_types::credit::Content;
+use smt_types::credit::Credit;
 use smt_types::message::NodeId;
 use smt_types::report::{BatchBits, Report, SourceCount};
 use smt_types::{Address, CutValue, Digest, Epoch, PaymentId, Seq, ShardAddress, Slot};
@@ -143,8 +143,8 @@ impl Model {
         }
     }
 
-    /// Executes the next cut of a shard, whose log has `delivered` so many arrivals.
-    fn execute(&mut self, value: &CutValue, payments: &BTreeMap<Slot, Outgoing>, delivered: usize) -> Check {
+    /// Executes the next cut of a shard.
+    fn execute(&mut self, value: &CutValue, payments: &BTreeMap<Slot, Outgoing>) -> Check {
         let (shard, epoch) = (value.shard, value.epoch);
         let mut totals = self.totals[&shard].last().cloned().unwrap_or_default();
         let mut voids = value.voids.iter().peekable();
@@ -170,8 +170,8 @@ impl Model {
         for void in voids {
             self.void(void, epoch)?;
         }
-        for credit in self.objects.cut(value) {
-            if matches!(credit.content, Content::Memo(_)) {
+        for credit in self.objects.cut(value).into_iter().filter(Credit::travels) {
+            if credit.has_money() && !credit.is_reply() {
                 self.charge(credit.payer);
             }
             self.pay(credit.payer, (credit.payment, credit.payee, credit.amount.0), &mut totals);
@@ -203,10 +203,10 @@ impl Model {
             }
             totals.received.insert(source.source, (source.count, sum));
         }
-        for back in self.objects.admit(shard, delivered) {
+        for back in self.objects.admit(value) {
             self.pay(back.payer, (back.payment, back.payee, back.amount.0), &mut totals);
         }
-        self.objects.fold(shard);
+        self.objects.admit_refusals();
         for slot in payments.keys() {
             let balance = self.account(&slot.payer).balance;
             hold!(
@@ -263,9 +263,9 @@ impl Watch {
         Ok(found)
     }
 
-    pub(super) fn execute(&mut self, value: &CutValue, delivered: usize) -> Check {
+    pub(super) fn execute(&mut self, value: &CutValue) -> Check {
         let payments = self.joining(value.shard, &value.bits)?;
-        self.model.execute(value, &payments, delivered)
+        self.model.execute(value, &payments)
     }
 
     /// Invariant 14: every union of two honest reports is a non-negative, gapless set.

@@ -1,5 +1,5 @@
-//! Invariant 18: each payment and message for an object reaches its program once and in order, or goes back. So does a payment that
-//! the program refuses. No more arrivals wait than genesis allows, and a return never goes back again.
+//! Invariant 18: each message for an object reaches its program at most once and in order, and gets exactly one reply, which takes the money
+//! back unless the call has succeeded. A cut refuses messages only if too many wait, and never a reply.
 
 use crate::hold;
 use crate::watch::Check;
@@ -18,46 +18,42 @@ pub const NAME: &str = "18 exactly-once delivery";
 #[derive(Clone, Debug, Default)]
 pub struct Objects {
     arrivals_max: usize,
-    /// Whether quotas are so small that a queue can be full.
-    has_quotas: bool,
     /// Payments of keys to objects, without seq and memo.
     signed: BTreeMap<PaymentId, Credit>,
     /// What the cut that is being executed has credited to objects.
     brought: Vec<Credit>,
-    /// How many arrivals wait at the newest cut of each shard.
-    arrivals: BTreeMap<ShardAddress, usize>,
-    /// What cuts have credited to each, and its program has not seen.
+    /// How many messages wait for each object at the newest cut of its shard.
+    held: BTreeMap<Address, usize>,
+    /// The receivers of the messages that operations have taken or refused, while no cut holds those.
+    finished: BTreeMap<(ShardAddress, u64), Vec<Address>>,
+    /// The messages that cuts have admitted for each object, and its program has not seen.
     waiting: BTreeMap<Address, VecDeque<Credit>>,
-    /// What has come back to each without a call: money, and messages.
-    folded: BTreeMap<Address, (u64, u64)>,
+    /// The replies that cuts have credited to objects, and that have caused no call.
+    replies: BTreeSet<PaymentId>,
     /// Of each operation that has run, by shard and ordinal.
     notes: BTreeMap<(ShardAddress, u64), Notes>,
     /// What operations have sent, and no cut holds.
     uncut: BTreeMap<(ShardAddress, u64), Vec<Credit>>,
-    /// All that objects have sent, and all returns.
+    /// All that objects have sent, and all replies.
     pub(super) sent: BTreeMap<PaymentId, Credit>,
     /// How many payments and messages programs have seen.
     pub delivered: u64,
-    /// How many have gone back because too many were waiting.
+    /// How many were refused because too many were waiting.
     pub overflowed: u64,
 }
 
-/// Whether a key of the objects' state is that of an arrival.
-pub(super) fn is_arrival(key: &[u8]) -> bool {
-    key.strip_prefix(&[0; 32]).is_some_and(|rest| rest.starts_with(b"a"))
+fn is_refusal(credit: &Credit) -> bool {
+    matches!(credit.content, Content::Refusal(..))
 }
 
-fn is_return(credit: &Credit) -> bool {
-    matches!(credit.content, Content::Returned(_) | Content::Undelivered(_))
+/// Whether a cut holds the operation with this shard and ordinal.
+fn is_covered(value: &CutValue, (shard, ordinal): &(ShardAddress, u64)) -> bool {
+    *shard == value.shard && position_of(*ordinal).0 <= value.log.end.position
 }
 
 impl Objects {
     pub(super) fn new(limits: Limits) -> Objects {
-        Objects {
-            arrivals_max: limits.arrivals_max as usize,
-            has_quotas: limits.prices.is_some(),
-            ..Objects::default()
-        }
+        Objects { arrivals_max: limits.arrivals_max as usize, ..Objects::default() }
     }
 
     /// A cut has debited an account.
@@ -75,83 +71,62 @@ impl Objects {
         }
     }
 
-    /// A cut has credited all that it brings, and its log has `delivered` so many arrivals. Returns what it sends back.
-    pub(super) fn admit(&mut self, shard: ShardAddress, delivered: usize) -> Vec<Credit> {
-        let arrivals = self.arrivals.entry(shard).or_default();
-        *arrivals -= delivered;
-        let brought = take(&mut self.brought);
-        let payments = brought.iter().filter(|credit| credit.is_payment());
-        let messages = brought.iter().filter(|credit| matches!(credit.content, Content::Message(..)));
-        let room = self.arrivals_max.saturating_sub(*arrivals);
-        let admitted: BTreeSet<PaymentId> = payments.chain(messages).take(room).map(|credit| credit.payment).collect();
-        *arrivals += admitted.len();
-        let mut returns = Vec::new();
-        for credit in brought {
-            if admitted.contains(&credit.payment) {
-                self.waiting.entry(credit.payee).or_default().push_back(credit);
-            } else if is_return(&credit) {
-                self.brought.push(credit);
-            } else {
-                returns.extend(credit.returned());
+    /// A cut has credited all that it brings. Returns the replies with which it refuses messages.
+    pub(super) fn admit(&mut self, value: &CutValue) -> Vec<Credit> {
+        let (replies, messages): (Vec<Credit>, _) = take(&mut self.brought).into_iter().partition(Credit::is_reply);
+        self.replies.extend(replies.iter().map(|reply| reply.payment));
+        let mut admitted = BTreeSet::new();
+        for message in
+            [true, false].into_iter().flat_map(|first| messages.iter().filter(move |one| one.has_money() == first))
+        {
+            let all: usize =
+                self.held.iter().filter(|(object, _)| value.shard.contains(object)).map(|(_, count)| count).sum();
+            let own = self.held.entry(message.payee).or_default();
+            let reserved = if message.has_money() { 0 } else { self.arrivals_max / 2 };
+            if *own + all + reserved < self.arrivals_max {
+                *own += 1;
+                admitted.insert(message.payment);
             }
         }
-        self.overflowed += returns.len() as u64;
-        self.sent.extend(returns.iter().map(|back| (back.payment, back.clone())));
-        returns
-    }
-
-    /// The returns that are left of a cut become one arrival for each object.
-    pub(super) fn fold(&mut self, shard: ShardAddress) {
-        let objects: BTreeSet<Address> = self.brought.iter().map(|credit| credit.payee).collect();
-        *self.arrivals.entry(shard).or_default() += objects.len();
-        take(&mut self.brought).iter().for_each(|credit| self.add_folded(credit));
-    }
-
-    fn add_folded(&mut self, credit: &Credit) {
-        let (amount, messages) = self.folded.entry(credit.payee).or_default();
-        (*amount, *messages) = (*amount + credit.amount.0, *messages + u64::from(!credit.is_payment()));
-    }
-
-    /// What has come back to an object without a call of its program: money, and messages. For the end of a run, when nothing waits.
-    #[must_use]
-    pub fn folded(&self, object: &Address) -> (u64, u64) {
-        let (amount, messages) = self.folded.get(object).copied().unwrap_or_default();
-        (amount + self.waiting.get(object).into_iter().flatten().map(|credit| credit.amount.0).sum::<u64>(), messages)
-    }
-
-    /// How many messages for an object have gone back.
-    #[must_use]
-    pub fn missed(&self, object: &Address) -> u64 {
-        self.sent.values().filter(|back| back.payer == *object && is_return(back) && !back.is_payment()).count() as u64
-    }
-
-    /// The next call of a program for a payment or message.
-    fn call(&mut self, credit: &Credit) -> Check {
-        // A returned payment that finds the queue full makes no call.
-        let has_quotas = self.has_quotas;
-        let is_folded = |next: &mut Credit| has_quotas && is_return(next) && next.payment != credit.payment;
-        while let Some(folded) = self.waiting.entry(credit.payee).or_default().pop_front_if(is_folded) {
-            self.add_folded(&folded);
+        let mut refusals = Vec::new();
+        for message in messages {
+            match admitted.contains(&message.payment) {
+                true => self.waiting.entry(message.payee).or_default().push_back(message),
+                false => refusals.push(message.refused("shard_busy", "")),
+            }
         }
-        let next = self.waiting.entry(credit.payee).or_default().pop_front();
-        let is_next = next.as_ref().is_some_and(|next| (next.payment, next.amount) == (credit.payment, credit.amount));
-        hold!(NAME, is_next, "{:?} gets {credit:?}, the next is {next:?}", credit.payee);
-        self.delivered += 1;
-        Ok(())
+        for receiver in self.finished.extract_if(.., |at, _| is_covered(value, at)).flat_map(|(_, receivers)| receivers)
+        {
+            *self.held.get_mut(&receiver).unwrap() -= 1;
+        }
+        self.overflowed += refusals.len() as u64;
+        self.sent.extend(refusals.iter().map(|back| (back.payment, back.clone())));
+        refusals
     }
 
-    /// A delivery sends something back, or passes on what has come back to a removed object.
-    fn bounce(&mut self, back: &Credit) -> Check {
-        let waiting = self.waiting.entry(back.payer).or_default();
-        let is_cause = |credit: &Credit| credit.passed_on(back.payee, Content::default()).payment == back.payment;
-        if let Some(cause) = waiting.iter().position(is_cause).and_then(|index| waiting.remove(index)) {
-            let is_right = cause.amount == back.amount && (cause.payer == back.payee || is_return(&cause));
-            hold!(NAME, is_right, "{cause:?} goes back as {back:?}");
-        } else {
-            let (amount, _) = self.folded.entry(back.payer).or_default();
-            hold!(NAME, back.is_payment() && *amount >= back.amount.0, "{back:?} returns nothing that waits");
-            *amount -= back.amount.0;
-        }
+    /// A cut has also credited its own refusals.
+    pub(super) fn admit_refusals(&mut self) {
+        self.replies.extend(take(&mut self.brought).iter().map(|reply| reply.payment));
+    }
+
+    /// How many messages that call this method of an object were refused.
+    #[must_use]
+    pub fn missed(&self, object: &Address, method: u32) -> u64 {
+        let calls =
+            self.sent.values().filter(|sent| sent.payee == *object && sent.call().is_some_and(|call| call.0 == method));
+        calls.filter(|call| self.sent.get(&call.payment.reply()).is_some_and(is_refusal)).count() as u64
+    }
+
+    /// An operation has sent a reply. It must answer the message at `index` among those that wait for its sender.
+    fn answer(&mut self, at: (ShardAddress, u64), index: Option<usize>, reply: &Credit, is_ok: bool) -> Check {
+        let message = index.and_then(|index| self.waiting.entry(reply.payer).or_default().remove(index));
+        let is_right = message.as_ref().is_some_and(|message| {
+            let is_whole = if is_ok { reply.amount <= message.amount } else { reply.amount == message.amount };
+            (reply.payment, reply.payee, is_refusal(reply)) == (message.payment.reply(), message.payer, !is_ok)
+                && is_whole
+        });
+        hold!(NAME, is_right, "{reply:?} is sent, and the message is {message:?}");
+        self.finished.entry(at).or_default().push(reply.payer);
         Ok(())
     }
 
@@ -161,15 +136,26 @@ impl Objects {
             hold!("15 one log", known == notes, "at {at:?} one replica has {notes:?}, another {known:?}");
             return Ok(());
         }
-        let cause = notes.due.and_then(|due| due.credit);
-        match &cause {
-            Some(credit) => self.call(credit)?,
-            None => notes.sent.iter().filter(|sent| is_return(sent)).try_for_each(|back| self.bounce(back))?,
+        let mut others = notes.sent.as_slice();
+        match notes.due.and_then(|due| due.credit) {
+            Some(reply) if reply.is_reply() => {
+                hold!(NAME, self.replies.remove(&reply.payment), "{reply:?} runs, and does not wait")
+            }
+            Some(message) => {
+                let (reply, rest) = others.split_last().ok_or_else(|| (NAME, format!("{message:?} gets no reply")))?;
+                self.answer(at, Some(0), reply, is_ok)?;
+                (self.delivered, others) = (self.delivered + 1, rest);
+            }
+            // A delivery refuses the messages that have expired or find no object.
+            None => {
+                for reply in others.iter().filter(|sent| sent.is_reply()) {
+                    let mut waiting = self.waiting.entry(reply.payer).or_default().iter();
+                    let index = waiting.position(|message| message.payment.reply() == reply.payment);
+                    self.answer(at, index, reply, false)?;
+                }
+            }
         }
-        let refused = cause.iter().filter(|credit| matches!(credit.content, Content::Memo(_)));
-        let back = refused.map(|credit| (credit.payer, credit.amount));
-        let only_returns = back.eq(notes.sent.iter().map(|credit| (credit.payee, credit.amount)));
-        hold!(NAME, is_ok || only_returns, "a failed call for {cause:?} sends {:?}", notes.sent);
+        hold!(NAME, is_ok || others.is_empty(), "a failed call sends {others:?}");
         for credit in notes.sent {
             hold!(NAME, self.sent.insert(credit.payment, credit.clone()).is_none(), "the id of {credit:?} is used");
             self.uncut.entry(at).or_default().push(credit);
@@ -179,16 +165,13 @@ impl Objects {
 
     /// What objects send with a cut.
     pub(super) fn cut(&mut self, value: &CutValue) -> Vec<Credit> {
-        let is_covered = |(shard, ordinal): &(ShardAddress, u64), _: &mut _| {
-            *shard == value.shard && position_of(*ordinal).0 <= value.log.end.position
-        };
-        self.uncut.extract_if(.., is_covered).flat_map(|(_, sent)| sent).collect()
+        self.uncut.extract_if(.., |at, _| is_covered(value, at)).flat_map(|(_, sent)| sent).collect()
     }
 
     /// Something that is still on its way.
     #[must_use]
     pub fn open(&self) -> Option<String> {
-        let waiting = self.waiting.values().flatten().filter(|credit| !(self.has_quotas && is_return(credit)));
+        let waiting = self.waiting.values().flatten();
         let waiting = waiting.map(|credit| format!("{credit:?} has not reached its program"));
         waiting.chain(self.uncut.values().map(|sent| format!("{sent:?} is in no cut"))).next()
     }

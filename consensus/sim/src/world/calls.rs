@@ -137,26 +137,40 @@ impl World {
         task.map(|task| format!("{task:?} is not done")).or_else(|| self.watch.model.objects.open())
     }
 
-    /// At the end each trader has what its account has, each scheduled call has run once, and each message has been heard in its order, or
-    /// counted as undelivered.
+    /// At the end each trader knows its balance, each scheduled call has run once, and each message has been heard in its order or refused.
+    /// Its sender has learnt which, unless the method for the reply has failed, and then the reply is still there with its money.
     pub(super) fn traders_agree(&self) -> Result<(), Broken> {
-        let (mut told, mut heard) = (0, 0);
+        const NAME: &str = watch::objects::NAME;
+        let (mut answered, mut heard) = (0, 0);
         for object in &self.traders {
             let own = self.ledgers().filter(|ledger| ledger.shard().contains(object));
             let live = own.map(ShardLedger::live_objects).max_by_key(|live| live.ran()).unwrap();
-            let counts = trader::counts(live, object).unwrap();
+            let mut counts = trader::counts(live, object).unwrap();
             let (balance, account) = (live.balance(object).0, self.watch.model.account(object).balance);
-            let (folded, undelivered) = self.watch.model.objects.folded(object);
-            // The program can spend money that it has not counted, and it counts no fees.
+            let mut kept = 0;
+            for (number, pending) in live.pending_messages(object) {
+                let reply = pending.reply.filter(|_| pending.failed.is_some());
+                let reply = reply.ok_or_else(|| (NAME, format!("message {number} of {object:?} has no reply")))?;
+                kept += reply.amount.0;
+                if pending.then.is_some_and(|(method, _)| method == trader::TOLD) {
+                    *if reply.outcome().unwrap().is_ok() { &mut counts.answered } else { &mut counts.refused } += 1;
+                }
+            }
+            // The program counts no fees.
             let fees = self.watch.model.fees.get(object).map_or(0, |fees| *fees as u64);
-            let is_whole = counts.held.wrapping_add(folded) == balance + fees && i128::from(balance) == account;
-            hold!("3 conservation", is_whole, "{object:?} can spend {balance} of {account}, and has {counts:?}");
+            let is_whole = counts.held == balance + fees && i128::from(balance + kept) == account;
+            hold!(
+                "3 conservation",
+                is_whole,
+                "{object:?} can spend {balance} of {account}, replies keep {kept}, and it has {counts:?}"
+            );
             // It takes a gap in the numbers of messages for a fault.
-            let is_right = counts.faults <= self.watch.model.objects.missed(object) && counts.rung == counts.planned;
-            hold!(watch::objects::NAME, is_right && live.undelivered(object) == undelivered, "{object:?}: {counts:?}");
-            (told, heard) = (told + counts.told, heard + counts.heard + undelivered);
+            let is_right =
+                counts.faults <= self.watch.model.objects.missed(object, trader::HEAR) && counts.rung == counts.planned;
+            hold!(NAME, is_right && counts.told == counts.answered + counts.refused, "{object:?}: {counts:?}");
+            (answered, heard) = (answered + counts.answered, heard + counts.heard);
         }
-        hold!(watch::objects::NAME, told == heard, "{told} messages were sent, {heard} have arrived or come back");
+        hold!(NAME, answered == heard, "{heard} messages were heard, and {answered} answered");
         Ok(())
     }
 

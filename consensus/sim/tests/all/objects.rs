@@ -410,6 +410,26 @@ fn a_payment_to_an_address_without_an_object_comes_back_and_leaves_no_account() 
 }
 
 #[test]
+fn a_message_to_a_dead_shard_stays_pending_and_gets_its_one_reply_when_the_shard_is_back() {
+    let mut lab = Lab::new(1);
+    let (here, there) = (lab.shape.shards[0], lab.shape.shards[1]);
+    let registry = registry_of(here);
+    trader::publish(trader::MODULE).into_iter().for_each(|call| drop(run(&mut lab, registry, call)));
+    let object = Address(*run(&mut lab, registry, trader::create(trader::MODULE)).last_chunk().unwrap());
+    lab.submit(1, &pay(&lab.owner(0, 0), 0, object, 100));
+    lab.live(3_000_000, |_| true);
+    let held = |lab: &Lab| (counts(lab, 1, &object).held, lab.replica(1).ledger().live_objects().pending(&object));
+
+    (3..6).for_each(|node| lab.stop(node));
+    run(&mut lab, object, (13, vec![trader::bytes(&built_in(there).0), 20.into(), 0.into(), 0.into()]));
+    lab.live(70_000_000, |_| true);
+    assert_eq!(held(&lab), (30, 1), "the sender cannot know that the message will not run");
+    (3..6).for_each(|node| lab.start(node));
+    lab.live(40_000_000, |_| true);
+    assert_eq!((held(&lab), lab.balance(1, &object), counts(&lab, 1, &object).faults), ((50, 0), 50, 0));
+}
+
+#[test]
 fn a_delivery_gets_no_vote_from_a_replica_that_lacks_its_cut() {
     let mut lab = Lab::new(0);
     let (object, payer) = (create(&mut lab, trader::MODULE), lab.owner(0, 0));

@@ -121,7 +121,7 @@ fn without_a_limit_payments_stay_and_empty_epochs_go() {
     }
     for id in &payments {
         let (_, _, epoch) = archive::payment(store, id).unwrap();
-        assert!(index::joined(store, epoch).is_some() && archive::decision(store, epoch).is_some());
+        assert!(index::contents(store, epoch).is_some() && archive::decision(store, epoch).is_some());
     }
     for column in [Column::Cut, Column::OwnHeader, Column::Report, Column::Prepared, Column::CutVote] {
         let end = archive::epoch_key(horizon.whole);

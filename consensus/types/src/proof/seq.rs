@@ -42,8 +42,8 @@ pub enum SlotProofError {
     /// The epoch's transactions are not in the history.
     #[error("the proof does not lead to the shard's history")]
     History,
-    /// The slot is not among them.
-    #[error("the proof does not lead from the slot to the transactions of its epoch")]
+    /// The slot or record is not among them.
+    #[error("the proof does not lead from the slot or record to the transactions of its epoch")]
     Slot,
 }
 
@@ -53,6 +53,12 @@ impl SlotProof {
     /// # Errors
     /// [`SlotProofError::History`], [`SlotProofError::Slot`].
     pub fn verify(&self, commitment: &Digest, newest: Epoch, slot: &Slot) -> Result<Fate, SlotProofError> {
+        let value = self.leaf(commitment, newest, &slot_key(slot))?;
+        Fate::from_bytes(&value, value.len()).map_err(|_| SlotProofError::Slot)
+    }
+
+    /// The value of the leaf at `key`.
+    pub(super) fn leaf(&self, commitment: &Digest, newest: Epoch, key: &Key) -> Result<Vec<u8>, SlotProofError> {
         let proof = InclusionProof::decode(&self.history).map_err(|_| SlotProofError::History)?;
         // The first epoch is entry 0, and each has one.
         let is_its_epoch = proof.index().checked_add(1) == Some(self.epoch.0) && proof.size() == newest.0;
@@ -62,10 +68,9 @@ impl SlotProof {
         }
         let root = Root { hash: self.transactions.0, sum: 0 };
         let proof = Proof::decode(&self.trie).map_err(|_| SlotProofError::Slot)?;
-        let shown = proof.verify(&root, &slot_key(slot)).map_err(|_| SlotProofError::Slot)?;
+        let shown = proof.verify(&root, key).map_err(|_| SlotProofError::Slot)?;
         // Absence only says that it was another epoch that took the slot, if any.
-        let fate = shown.value().and_then(|value| Fate::from_bytes(value, value.len()).ok());
-        fate.ok_or(SlotProofError::Slot)
+        shown.value().map(<[u8]>::to_vec).ok_or(SlotProofError::Slot)
     }
 }
 

@@ -88,7 +88,7 @@ pub struct OperationRecord {
     pub ordinal: Decimal<u64>,
     /// What has caused it.
     pub origin: Origin,
-    /// Address of the signer, the payer or the sender of the message. For a scheduled call, the object itself.
+    /// Address of the signer, of the sender of the message or reply, or of the calling object. For a scheduled call, the object itself.
     pub caller: AddressText,
     /// The lane of a signed operation.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -116,13 +116,13 @@ pub struct OperationRecord {
     /// Lines that the program logged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub log: Option<Vec<String>>,
-    /// Id of the payment or message that has caused it.
+    /// Id of the payment or message that has caused it, or that its reply answers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<Hex32>,
-    /// Amount of the payment that has caused it.
+    /// The money that has come with the message or reply.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub amount: Option<Decimal<u64>>,
-    /// Payments and messages that it has sent, in order. They leave with its cut.
+    /// Payments, messages and replies that it has sent, in order. They leave with its cut.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sent: Option<Vec<Sent>>,
 }
@@ -144,15 +144,20 @@ impl OperationRecord {
 pub enum Origin {
     /// A caller has signed it.
     Signed,
-    /// A payment to the object. If the operation has failed, the money is refunded.
+    /// A plain payment to the object. If the operation has failed, the money goes back.
     Payment,
-    /// A message from an object.
+    /// A message that names a method, from an object or with the money of a key. If the operation has failed, the money goes back.
     Message,
+    /// The reply to a message of this object. If the operation has failed, the reply stays pending.
+    Reply,
+    /// It has begun at another object, and has called or created this one. The record has only this object's events, and neither arguments
+    /// nor an answer.
+    Call,
     /// The object has scheduled it.
     Schedule,
 }
 
-/// A payment or message of an object.
+/// A payment, message or reply of an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Sent {
     /// Its id in account histories. `smt_getTransaction` finds only signed payments.
@@ -161,11 +166,74 @@ pub struct Sent {
     pub from: AddressText,
     /// The payee, or the object that gets the message.
     pub to: AddressText,
-    /// Base units; 0 for a message.
+    /// Base units.
     pub amount: Decimal<u64>,
     /// The method that a message calls.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub method: Option<u32>,
+    /// True if it is the reply to a message.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reply: Option<bool>,
+}
+
+/// Request of `smt_getOutcome`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OutcomeQuery {
+    /// Id of a key's payment.
+    pub id: Hex32,
+    /// Address of the object that it pays.
+    pub object: AddressText,
+    /// How long to wait, in milliseconds, at most 60000. Default 5000. After that, the error is `timeout`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timeout_ms: Option<u32>,
+}
+
+/// Reply of `smt_getOutcome`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct MessageOutcome {
+    /// The method's return value in CBOR, if the object has accepted the payment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub answer: Option<HexBytes>,
+    /// Why it has not. The money is then on its way back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<Refusal>,
+    /// The [history receipt](formats.md#history-receipt) of the reply, which proves all of this.
+    pub receipt: HexBytes,
+}
+
+/// Why a message has had no effect.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Refusal {
+    /// The program's word, or [one of the network's](../build/money-and-messages.md#when-a-message-fails).
+    pub kind: String,
+    /// An explanation for people.
+    pub text: String,
+}
+
+/// Request of `smt_getHistoryReceipt`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct RecordQuery {
+    /// Id of an operation, or of an entry in an account's history that no key of this shard has signed.
+    pub id: Hex32,
+    /// Address of the operation's object, or of that account.
+    pub address: AddressText,
+}
+
+/// A reply whose method has failed. Anybody can run it again with an operation: method 4294967072, arguments `[number]`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct FailedReply {
+    /// The number of the message among those of its sender.
+    pub number: Decimal<u64>,
+    /// Where the message was sent.
+    pub to: AddressText,
+    /// Id of the method that has failed.
+    pub method: u32,
+    /// The word for its failure.
+    pub kind: String,
+    /// Ordinal of its first run.
+    pub ordinal: Decimal<u64>,
 }
 
 /// An event that a program has emitted.
@@ -260,6 +328,11 @@ pub struct ObjectInfo {
     pub balance: Decimal<u64>,
     /// Number of pending scheduled calls.
     pub scheduled: u32,
+    /// Number of its messages whose replies have not run, or have failed.
+    pub pending: u32,
+    /// The first 20 replies whose methods have failed, among its oldest 10,000 pending messages.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failed_replies: Option<Vec<FailedReply>>,
     /// Whether its program can never be replaced. If not, its owner can take its money by an upgrade.
     pub sealed: bool,
     /// Hash of its program. Absent for built-in objects.

@@ -21,6 +21,7 @@ impl Check for schema::OperationQuery {}
 impl Check for schema::OrdinalQuery {}
 impl Check for schema::ProgramQuery {}
 impl Check for schema::ReadObject {}
+impl Check for schema::RecordQuery {}
 impl Check for schema::ReplayQuery {}
 impl Check for schema::ReplicaQuery {}
 impl Check for schema::SnapshotQuery {}
@@ -60,7 +61,19 @@ macro_rules! timeouts {
         }
     )*};
 }
-timeouts!(schema::SubmitTransaction, schema::SubmitTransactions, schema::Faucet, schema::SubmitOperation);
+timeouts!(
+    schema::SubmitTransaction,
+    schema::SubmitTransactions,
+    schema::Faucet,
+    schema::SubmitOperation,
+    schema::OutcomeQuery
+);
+
+impl Check for schema::OutcomeQuery {
+    fn check(&self) -> Result<(), String> {
+        check_timeout(self.timeout_ms)
+    }
+}
 
 impl Check for schema::SubmitTransaction {
     fn check(&self) -> Result<(), String> {
@@ -120,6 +133,12 @@ impl schema::OperationsQuery {
     #[must_use]
     pub fn page_size(&self) -> u32 {
         self.limit.unwrap_or(OPERATIONS_LIMIT_MAX)
+    }
+}
+
+impl Check for schema::PayerReceiptsQuery {
+    fn check(&self) -> Result<(), String> {
+        check_limit(self.page_size(), schema::RECEIPTS_LIMIT_MAX)
     }
 }
 

@@ -1,7 +1,7 @@
 import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js";
 import { addressBytes } from "../../../../sdk/typescript/src/index.js";
 import { type NodeInfo } from "../rpc.js";
-import { Amount, Card, Columns, counted, grouped, href, Id, isObject, Notice, Page, Reported, Stat, Stats, Time, Trouble } from "../ui.js";
+import { Amount, Card, Columns, counted, grouped, href, Id, isObject, Money, Notice, Page, Reported, Stat, Stats, Time, Trouble, useCurrency } from "../ui.js";
 import { Claim, ProofDate, Statement, Unproven, Unverified, useProvenAccount } from "../verify.js";
 import { Balance, type Balances, Contradiction, useBalances } from "./balance.js";
 import { Payments } from "./history.js";
@@ -12,7 +12,7 @@ const SignedState = ({ of: { signed, unverified } }: { of: Balances }) => (
       <Statement
         of={signed}
         show={({ balance, epoch, timeUs }) => (
-          <>This browser has checked the signatures: in epoch {grouped(epoch)} it had <Amount of={balance} />. That state is from <Time us={timeUs} />.</>
+          <>This browser has checked the signatures: in epoch {grouped(epoch)} it had <Money of={balance} />. That state is from <Time us={timeUs} />.</>
         )}
       />
     ) : <Unverified of={unverified} what="The signed state" />}
@@ -28,7 +28,7 @@ function ProvenState({ address, waits }: { address: string; waits: boolean }) {
           of={proof}
           show={({ account: { epoch, exists, balance }, ...shown }) => (
             <>
-              This browser has checked the proof: in epoch {grouped(epoch)} {exists ? <>it had <Amount of={balance} /></> : "it did not exist"}.
+              This browser has checked the proof: in epoch {grouped(epoch)} {exists ? <>it had <Money of={balance} /></> : "it did not exist"}.
               That state is from <ProofDate of={shown} />.
             </>
           )}
@@ -40,6 +40,7 @@ function ProvenState({ address, waits }: { address: string; waits: boolean }) {
 
 export function AccountPage({ address, info: { level } }: { address: string; info: NodeInfo }) {
   const balances = useBalances(address);
+  const currency = useCurrency();
   const { live, error, signed, unverified, agree, isContradicted } = balances;
   const head = { title: "Account", subtitle: <Id of={address} full /> };
   if (!live) return <Page {...head}><Trouble of={error} what="This account" /></Page>;
@@ -50,9 +51,9 @@ export function AccountPage({ address, info: { level } }: { address: string; inf
       <Contradiction of={balances} />
       {error?.is("unknown_account") && !isContradicted && <Notice>The node reports that this address has never been paid.</Notice>}
       <Stats>
-        <Stat label="Balance" note={signed && !current ? "Differs from the last signed state" : "In base units"}><Balance of={balances} /></Stat>
+        <Stat label="Balance" note={signed && !current ? "Differs from the last signed state" : !currency && "In base units"}><Balance of={balances} /></Stat>
         <Stat label="On its way here" note={`${counted(live.incoming.length, "payment")} from other shards`}>
-          <Amount of={live.incoming.reduce((sum, { amount }) => sum + BigInt(amount), 0n)} /> <Reported />
+          <Money of={live.incoming.reduce((sum, { amount }) => sum + BigInt(amount), 0n)} /> <Reported />
         </Stat>
         {!isObject(address) && (
           <Stat label="Payments made" note="Also the number of its next payment">

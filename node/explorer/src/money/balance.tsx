@@ -2,7 +2,7 @@
 import { useRef } from "preact/hooks";
 import { useReply } from "../net.js";
 import { type Account } from "../rpc.js";
-import { Amount, Notice } from "../ui.js";
+import { Amount, Money, Notice } from "../ui.js";
 import { Claim, useBalance } from "../verify.js";
 
 /** A live balance enters the signed state with the next cut or the one after. A difference that lasts longer is a contradiction. */
@@ -38,14 +38,14 @@ export type Balances = ReturnType<typeof useBalances>;
 
 /** The signed balance, or the reported one while that is ahead of it. */
 export function Balance({ of: { live, signed, agree, isContradicted } }: { of: Balances }) {
-  const figure = (balance: string | bigint) => <output id="balance"><Amount of={balance} /></output>;
+  const figure = (balance: string | bigint) => <output id="balance"><Money of={balance} /></output>;
   return <Claim of={agree || isContradicted ? signed : undefined} show={({ balance }) => figure(balance)} otherwise={live && figure(live.balance)} />;
 }
 
 export const Contradiction = ({ of: { live, isContradicted } }: { of: Balances }) =>
   live && isContradicted ? (
     <Notice tone="bad">
-      The node reports a balance of <Amount of={live.balance} /> after <Amount of={live.next_seq} /> payments, but the shard keeps signing
+      The node reports a balance of <Money of={live.balance} /> after <Amount of={live.next_seq} /> payments, but the shard keeps signing
       other figures. This page shows the signed ones.
     </Notice>
   ) : null;

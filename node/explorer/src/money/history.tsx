@@ -1,6 +1,9 @@
+import { replyId } from "../../../../sdk/typescript/src/outcome.js";
 import { useReply } from "../net.js";
 import { type History } from "../rpc.js";
-import { Address, Amount, Badge, Card, type Column, Foreign, foreign, Id, isObject, memo, Pager, Reported, Table, Trouble, useCursors } from "../ui.js";
+import { Address, Amount, Badge, Card, type Column, Foreign, foreign, hashOf, Id, isObject, Money, Pager, Reported, Table, Trouble, useCursors } from "../ui.js";
+import { type Description } from "../workbench/description.js";
+import { callOf, Memo, useDescriptions } from "./call.js";
 
 type Entry = History["entries"][number];
 
@@ -11,18 +14,31 @@ function nameOf({ id, direction, counterparty, collected, returned, epoch = "" }
   return isObject(direction === "out" ? address : counterparty) ? "by an object" : <Id of={id} to="payment" />;
 }
 
-const columnsOf = (address: string): Column<Entry>[] => [
+const payeeOf = ({ direction, counterparty }: Entry, address: string) => (direction === "out" ? counterparty : address);
+
+/** A refusal is a later entry than its payment, so it may be on another page. */
+function stageOf({ id, stage }: Entry, page: Entry[]) {
+  const isRefused = page.some((other) => other.refusal && hashOf(id) === id && other.id === replyId(id));
+  return isRefused ? <Badge tone="bad">refused</Badge> : <Badge>{foreign(stage)}</Badge>;
+}
+
+function memoOf({ memo, refusal }: Entry, description?: Description) {
+  if (refusal) return <span class="trouble"><Foreign text={refusal.text ? `${refusal.kind}: ${refusal.text}` : refusal.kind} /></span>;
+  return memo ? <Memo hex={memo} description={description} /> : null;
+}
+
+const columnsOf = (address: string, page: Entry[], describe: (payee: string) => Description | undefined): Column<Entry>[] => [
   { name: "Payment", cell: (entry) => nameOf(entry, address) },
   { name: "From or to", cell: ({ counterparty }) => <Address of={counterparty} /> },
   {
     name: "Amount",
     align: "right",
     cell: ({ direction, amount, fee }) => (
-      <><b><Amount of={amount} sign={direction === "out" ? "−" : "+"} /></b>{fee && <small class="quiet"> and a fee of <Amount of={fee} /></small>}</>
+      <><b><Money of={amount} sign={direction === "out" ? "−" : "+"} /></b>{fee && <small class="quiet"> and a fee of <Money of={fee} /></small>}</>
     ),
   },
-  { name: "Stage", cell: ({ stage }) => <Badge>{foreign(stage)}</Badge> },
-  { name: "Memo", wide: true, cell: (entry) => (entry.memo ? <Foreign text={memo(entry.memo)} /> : null) },
+  { name: "Stage", cell: (entry) => stageOf(entry, page) },
+  { name: "Memo or call", wide: true, cell: (entry) => memoOf(entry, describe(payeeOf(entry, address))) },
 ];
 
 /** What an account has paid and received, newest first, in pages. */
@@ -30,12 +46,14 @@ export function Payments({ address }: { address: string }) {
   const { cursor: before, back, towards } = useCursors<string>(address);
   const { reply, error } = useReply<History>("smt_getAccountHistory", { address, limit: 20, before }, before ? undefined : 2000);
   const next = reply?.next;
+  const called = (reply?.entries ?? []).filter(({ memo }) => callOf(memo)).map((entry) => payeeOf(entry, address)).filter(isObject);
+  const describe = useDescriptions(called);
   return (
     <Card title="Payments" note="Newest first. Open a payment to verify it." actions={<Reported />} flush>
       {reply ? (
         <Table
           label="Payments"
-          columns={columnsOf(address)}
+          columns={columnsOf(address, reply.entries, (payee) => (isObject(payee) ? describe(payee) : undefined))}
           rows={reply.entries}
           keyOf={({ id, direction, collected, epoch }) => `${id} ${direction} ${collected && epoch}`}
           empty="None yet. A payment appears here a second or two after it is final."

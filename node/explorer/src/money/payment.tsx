@@ -5,8 +5,10 @@ import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js"
 import { addressBytes, addressText, type FinalPayment } from "../../../../sdk/typescript/src/index.js";
 import { useReply } from "../net.js";
 import { type Transaction } from "../rpc.js";
-import { Address, Ago, Amount, Card, Columns, download, Duration, Facts, Foreign, grouped, href, Icon, Id, memo, Notice, Page, Reported, Stat, Stats, Time, Trouble } from "../ui.js";
+import { Address, Ago, Amount, Card, Columns, download, Duration, Facts, Foreign, grouped, href, Icon, Id, isObject, memo, Money, Notice, Page, Reported, Stat, Stats, Time, Trouble, useCurrency } from "../ui.js";
 import { Claim, isFalse, ProofDate, Statement, Unproven, Unverified, useProvenPayment, useReceipt, type Verified } from "../verify.js";
+import { callOf } from "./call.js";
+import { Outcome } from "./outcome.js";
 import { Stages } from "./stages.js";
 
 const POLL_MS = 2000;
@@ -92,26 +94,31 @@ export function PaymentPage({ id }: { id: string }) {
   const checked = useReceipt(id);
   const proof = useProvenPayment(id);
   const receipt = checked.reply;
+  const currency = useCurrency();
   const head = { title: "Payment", subtitle: <Id of={id} full /> };
   const proven = proof.reply && provenTerms(proof.reply);
   const terms = receipt ? verifiedTerms(receipt) : reported && { ...reportedTerms(reported), ...proven };
   if (!terms) return <Page {...head}>{isFalse(checked.error) ? <Unverified of={checked.error} what="The receipt" /> : <Trouble of={error} what="This payment" />}</Page>;
+  const isToObject = isObject(terms.payee);
+  const called = isToObject && callOf(terms.memo);
+  const isDropped = !receipt && !proven && (reported?.stage === "void" || reported?.stage === "rejected");
   const marked = (figure: ComponentChildren, alsoIn?: Proof) => <Claim<unknown> of={receipt ?? alsoIn} show={() => figure} otherwise={figure} />;
   return (
     <Page {...head}>
       {reported && <Warning reported={reported} verified={receipt ? terms : proven} />}
       <Stats>
-        <Stat label="Amount" note="In base units">{marked(<Amount of={terms.amount} />, proof.reply)}</Stat>
+        <Stat label="Amount" note={!currency && "In base units"}>{marked(<Money of={terms.amount} />, proof.reply)}</Stat>
         <Timing id={id} />
       </Stats>
-      <Card title="Stages"><Stages id={id} reported={reported} receipt={receipt} proof={proof.reply} /></Card>
+      {isToObject && !isDropped && <Outcome id={id} payer={terms.payer} payee={terms.payee} memo={terms.memo} />}
+      <Card title="Stages"><Stages id={id} isToObject={isToObject} reported={reported} receipt={receipt} proof={proof.reply} /></Card>
       <Columns>
         <Card title="Details">
           <Facts
             of={[
               ["From", marked(<Address of={terms.payer} />, proof.reply)],
               ["To", marked(<Address of={terms.payee} />, proof.reply)],
-              ["Memo", marked(terms.memo ? <Foreign text={memo(terms.memo)} /> : <i class="quiet">none</i>)],
+              ["Memo", marked(called ? `a call of method ${called.method}` : terms.memo ? <Foreign text={memo(terms.memo)} /> : <i class="quiet">none</i>)],
               ["Payer's payment number", marked(<Amount of={terms.seq} />)],
               ["Shard", marked(<><Shard of={terms.shard} />{terms.payee_shard !== terms.shard && <> to <Shard of={terms.payee_shard} /></>}</>)],
             ]}

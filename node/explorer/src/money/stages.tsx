@@ -14,6 +14,8 @@ const MEANINGS = {
   credited: "The payee can spend it.",
   proven: "A recursive proof covers it.",
 };
+/** An object may refuse the money, so no stage says who has it in the end. */
+const TO_OBJECT = { ...MEANINGS, final: "A quorum has applied it, so the payer cannot revoke it.", credited: "It has reached the object's shard." };
 const STAGES = Object.keys(MEANINGS);
 
 /** The stages that the node reports as reached. Its subscription also hears from the payee's shard. */
@@ -30,17 +32,18 @@ function useReported(id: string, reported?: Transaction): (stage: string) => boo
 
 interface Props {
   id: string;
+  isToObject: boolean;
   reported?: Transaction;
   receipt?: Verified<unknown>;
   proof?: Verified<unknown>;
 }
 
-export function Stages({ id, reported, receipt, proof }: Props) {
+export function Stages({ id, isToObject, reported, receipt, proof }: Props) {
   const isReported = useReported(id, reported);
   const evidence: Record<string, Verified<unknown> | undefined> = { received: receipt, certified: receipt, final: receipt, snapshotted: proof, proven: proof };
   return (
     <ol class="steps" aria-label="Stages">
-      {Object.entries(MEANINGS).map(([stage, meaning]) => {
+      {Object.entries(isToObject ? TO_OBJECT : MEANINGS).map(([stage, meaning]) => {
         const isDone = evidence[stage] !== undefined || isReported(stage);
         const name = <b>{stage}</b>;
         return (

@@ -6,7 +6,7 @@ import { Incomplete } from "../overview/notices.js";
 import { Ancestors } from "../overview/triangle-page.js";
 import { type NodeInfo } from "../rpc.js";
 import { NotFound } from "../shell/fallbacks.js";
-import { Amount, Card, Columns, Facts, grouped, href, Id, Page, Time } from "../ui.js";
+import { Amount, Card, Columns, Facts, grouped, href, Id, Money, Page, Time } from "../ui.js";
 import { Claim, Unverified, useSnapshot } from "../verify.js";
 import { Replicas } from "./replicas.js";
 
@@ -28,7 +28,7 @@ function Snapshot({ shard, epoch }: { shard: string; epoch?: string }) {
           of={[
             ["Epoch", <Claim of={reply} show={({ epoch }) => <Amount of={epoch} />} />],
             ["Time", shown > 0n && <Claim of={reply} show={({ timeUs }) => <Time us={timeUs} />} />],
-            ["In accounts", <Claim of={reply} show={({ supply }) => <Amount of={supply} />} />],
+            ["In accounts", <Claim of={reply} show={({ supply }) => <Money of={supply} />} />],
             ["State root", <Claim of={reply} show={({ stateRoot }) => <Id of={stateRoot} />} />],
             ["Header", <Claim of={reply} show={({ digest }) => <Id of={digest} />} />],
             ["Signed by replicas", <Claim of={reply} show={({ signers }) => signers.join(", ") || "nobody: it is the genesis"} />],

@@ -1,7 +1,7 @@
 import { type ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import { type Reply } from "../net.js";
-import { Address, Ago, Amount, Badge, Card, type Column, Duration, Foreign, href, Id, Reported, Table, Trouble } from "../ui.js";
+import { Address, Ago, Amount, Badge, Card, type Column, Duration, Foreign, href, Id, Money, Reported, Table, Trouble } from "../ui.js";
 import { type Activity, type BusyObject, type RecentOperation, type RecentPayment } from "./activity.js";
 
 const BRIEF_ROWS = 6;
@@ -43,7 +43,7 @@ const PAYMENT_COLUMNS: ListProps<RecentPayment>["columns"] = [
   { name: "Payment", cell: ({ id }) => <Id of={id} to="payment" /> },
   { name: "From", cell: ({ payer }) => <Address of={payer} /> },
   { name: "To", cell: ({ payee }) => <Address of={payee} /> },
-  { name: "Amount", cell: ({ amount }) => <Amount of={amount} />, align: "right" },
+  { name: "Amount", cell: ({ amount }) => <Money of={amount} />, align: "right" },
   { name: "Final in", cell: ({ final_us }) => <Duration ms={Number(final_us) / 1000} />, align: "right", detail: true },
   { name: "When", cell: ({ time_us }) => <span class="quiet"><Ago us={time_us} /></span>, align: "right" },
 ];

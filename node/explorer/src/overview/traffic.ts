@@ -1,5 +1,6 @@
 // Sample traffic for a development network: real payments, and calls to the chat room of sdk/fixtures/chat.
 import { type Address, type Connection, Journal, Key, SharedObject, t, Wallet } from "../../../../sdk/typescript/src/index.js";
+import { moneyText } from "../ui/money.js";
 import { type Activity } from "./activity.js";
 
 const [SET_NAME, POST, SET_TOPIC] = [3, 4, 5];
@@ -67,11 +68,12 @@ async function openRoom(traffic: Traffic): Promise<Address> {
 
 async function act({ connection, signal }: Traffic, user: User, others: User[], room: Address) {
   const chat = new SharedObject(connection, room, user.key);
+  const { currency } = await connection.network();
   await chat.change(SET_NAME, TEXT, [user.name], t.unit);
   for (let round = 0; !signal.aborted; round++) {
     const [payee, purchase, amount] = [pick(others), pick(PURCHASES), BigInt(Math.ceil(10 * 300 ** Math.random()))];
     await user.wallet.pay(payee.address, amount, { memo: purchase });
-    if (round % 3 === 0) await chat.change(POST, TEXT, [`${payee.name}, I have sent you ${amount} for ${purchase}.`], t.u32);
+    if (round % 3 === 0) await chat.change(POST, TEXT, [`${payee.name}, I have sent you ${moneyText(amount, currency)} for ${purchase}.`], t.u32);
     await pause(2000 * Math.random());
   }
 }

@@ -1,7 +1,7 @@
 import { useReply } from "../net.js";
 import { type Cut, type NodeInfo, type Part } from "../rpc.js";
 import { NotFound } from "../shell/fallbacks.js";
-import { Amount, Badge, Card, type Column, Columns, counted, Facts, href, Id, Page, rate, Reported, Table, Time, Trouble } from "../ui.js";
+import { Amount, Badge, Card, type Column, Columns, counted, Facts, href, Id, Money, Page, rate, Reported, Table, Time, Trouble } from "../ui.js";
 import { useActivity } from "./activity.js";
 import { isWord, kindOf, parentOf, type Shard, tritsOf } from "./hierarchy.js";
 import { useShards } from "./shards.js";
@@ -21,7 +21,7 @@ function CutCard({ triangle, level }: { triangle: string; level: number }) {
   const columns: Column<Part>[] = [
     { name: "Part", cell: (part) => <><a href={href(kind, part.triangle)}>{kind} {part.triangle}</a> {part.open > 0 && <Badge tone="bad">{part.open} {Number(part.time_us) > Date.now() * 1000 ? "silent or ahead" : "silent"}</Badge>}</> },
     { name: "Epoch", cell: ({ epoch }) => <Amount of={epoch} />, align: "right" },
-    { name: "In accounts", cell: ({ supply }) => <Amount of={supply} />, align: "right" },
+    { name: "In accounts", cell: ({ supply }) => <Money of={supply} />, align: "right" },
   ];
   return (
     <Card title="Newest cut" id="cut" actions={<Reported />}>
@@ -31,9 +31,9 @@ function CutCard({ triangle, level }: { triangle: string; level: number }) {
             ["Round", <Amount of={cut.round} />],
             ["Ended", <Time us={cut.end_us} />],
             ["Root", <Id of={cut.root} />],
-            ["In accounts", <Amount of={cut.supply} />],
-            ["In flight between its shards", <Amount of={cut.in_flight} />],
-            ["Credited early", cut.early !== "0" && <Amount of={cut.early} />],
+            ["In accounts", <Money of={cut.supply} />],
+            ["In flight between its shards", <Money of={cut.in_flight} />],
+            ["Credited early", cut.early !== "0" && <Money of={cut.early} />],
             ["Silent", cut.open === 0 ? "nobody" : `${counted(cut.open, "part")}, without a header of this round's time, so the newest known state stands in`],
           ]}
         />

@@ -2,14 +2,14 @@
 import { Droplet } from "lucide";
 import { endpoint, endpointOf, useReply } from "../net.js";
 import { type DevelopmentAccount, type NodeInfo } from "../rpc.js";
-import { Address, Amount, Card, type Column, Command, Foreign, hashOf, href, Icon, Loading, Reported, Table, useSlice } from "../ui.js";
+import { Address, Card, type Column, Command, Foreign, hashOf, href, Icon, Loading, Money, Reported, Table, useSlice } from "../ui.js";
 import { pinned } from "../verify/pin.js";
 
 const PAGE_ROWS = 5;
 
 function Balance({ address }: { address: string }) {
   const { reply } = useReply<{ balance: string }>("smt_getAccount", { address }, 30_000);
-  return reply ? <Amount of={reply.balance} /> : <>–</>;
+  return reply ? <Money of={reply.balance} /> : <>–</>;
 }
 
 const COLUMNS: Column<DevelopmentAccount>[] = [

@@ -1,9 +1,20 @@
-import { useMemo } from "preact/hooks";
+import { createContext } from "preact";
+import { useContext, useMemo } from "preact/hooks";
+import { type Network } from "../../../../sdk/typescript/src/index.js";
 import { Copy } from "./controls.js";
 import { foreign, grouped, isObject } from "./format.js";
+import { moneyText } from "./money.js";
 
-/** Money, or any whole number, with all its digits. */
-export const Amount = ({ of, sign }: { of: string | number | bigint; sign?: "+" | "−" }) => <data value={String(of)}>{sign}{grouped(foreign(String(of)))}</data>;
+/** The network whose genesis has been verified. It is absent until then, and if another one is pinned. */
+export const NetworkContext = createContext<Network | undefined>(undefined);
+
+export const useCurrency = () => useContext(NetworkContext)?.currency;
+
+/** A whole number with all its digits. */
+export const Amount = ({ of }: { of: string | number | bigint }) => <data value={String(of)}>{grouped(foreign(String(of)))}</data>;
+
+/** Base units in the network's currency. A figure without the currency's name is in base units. */
+export const Money = ({ of, sign }: { of: string | bigint; sign?: "+" | "−" }) => <data value={String(of)}>{sign}{moneyText(foreign(String(of)), useCurrency())}</data>;
 
 /** What a stranger has written. It cannot reorder, cover or push away the text around it. */
 export const Foreign = ({ text }: { text: string }) => <bdi class="foreign">{foreign(text)}</bdi>;

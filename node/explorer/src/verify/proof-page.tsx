@@ -1,6 +1,6 @@
 import { ShieldOff } from "lucide";
 import { type Reply, useReply } from "../net.js";
-import { Ago, Amount, Badge, Card, Columns, Command, Empty, Facts, Foreign, grouped, Id, Notice, Page, Time } from "../ui.js";
+import { Ago, Badge, Card, Columns, Command, Empty, Facts, Foreign, grouped, Id, Money, Notice, Page, Time } from "../ui.js";
 import { EndpointForm } from "./endpoint-form.js";
 import { GenesisCard } from "./genesis-card.js";
 import { PROOF_BYTES, type Shown } from "./light.js";
@@ -37,7 +37,7 @@ function Proof({ proof }: { proof: Verified<Shown> }) {
           ["Shards", <Claim of={proof} show={() => grouped(String(3 ** proof.network.level))} />],
           ["Sum of their epochs", <Claim of={proof} show={({ epochs }) => grouped(epochs)} />],
           ["Oldest shard state", <Claim of={proof} show={(shown) => <ProofDate of={shown} />} />],
-          ["Supply", <Claim of={proof} show={({ supply }) => <Amount of={supply} />} />],
+          ["Supply", <Claim of={proof} show={({ supply }) => <Money of={supply} />} />],
           ["Root", <Claim of={proof} show={({ global_root }) => <Id of={global_root} />} />],
           ["It does not say", "That this is the newest state, that it continues the state of an earlier proof, or that no quorum has signed another one."],
           ["Who could forge it", forgers(proof)],

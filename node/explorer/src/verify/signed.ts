@@ -3,7 +3,9 @@ import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { Certifier, type SignedHeader, whole } from "../../../../sdk/typescript/src/certifier.js";
 import { type Header, readHeader, shardOf } from "../../../../sdk/typescript/src/committee.js";
+import { readHistoryReceipt } from "../../../../sdk/typescript/src/history-receipt.js";
 import { addressBytes, addressText, type FinalPayment, Journal, type Network, SmtError } from "../../../../sdk/typescript/src/index.js";
+import { verifyReply } from "../../../../sdk/typescript/src/outcome.js";
 import { provenAccount, provenConsumer, provenEntry } from "../../../../sdk/typescript/src/proof.js";
 import { bytesOf, need, Reader } from "../../../../sdk/typescript/src/reader.js";
 import { connection } from "../net.js";
@@ -22,6 +24,7 @@ interface Proof extends SignedHeader {
   proof: string;
 }
 
+const OUTCOME_WAIT_MS = 5000;
 const REMEMBERED_MAX = 16;
 /** Certified headers. The proofs of one view mostly share theirs, and its signatures take most of the time. */
 const remembered = new Map<string, Header>();
@@ -91,11 +94,35 @@ export async function checkSnapshot(network: Network, word: string, wanted?: str
   return { value, state: wanted ? undefined : header };
 }
 
-export async function checkReceipt(network: Network, id: string): Promise<Finding<FinalPayment>> {
-  const { receipt } = await connection.call<{ receipt: string }>("smt_getReceipt", { id }).catch((error: SmtError) => {
-    // A payment that is unknown or waiting may still become final.
+/** A receipt in hex. Most errors are worth a retry, because a payment that is unknown or waiting may still become final. */
+async function fetchReceipt(method: string, params: object): Promise<string> {
+  const { receipt } = await connection.call<{ receipt: string }>(method, params).catch((error: SmtError) => {
     throw new SmtError(error.kind, error.message, !error.is("invalid_params", "pruned"));
   });
+  return receipt;
+}
+
+export type Parties = Pick<FinalPayment, "id" | "payer" | "payee">;
+
+/** The reply of an object to a payment. The node waits a while for it. */
+export async function checkOutcome(network: Network, payment: Parties): Promise<Finding<FinalPayment>> {
+  const receipt = await fetchReceipt("smt_getOutcome", { id: payment.id, object: payment.payee, timeout_ms: OUTCOME_WAIT_MS });
+  await learnHandOvers(network, shardOf(addressBytes(payment.payee), network.level));
+  const value = verifyReply(network, payment, receipt);
+  return { value, isOfReplaced: value.served.until !== undefined };
+}
+
+/** That a credit has reached the shard of its payee. */
+export async function checkArrival(network: Network, { id, payer, payee }: Parties): Promise<Finding<FinalPayment>> {
+  const receipt = await fetchReceipt("smt_getHistoryReceipt", { id, address: payee });
+  await learnHandOvers(network, shardOf(addressBytes(payee), network.level));
+  const value = readHistoryReceipt(bytesOf(receipt), network, addressBytes(payee));
+  need(value.id === id && value.payer === payer && value.payee === payee, "it is of another payment");
+  return { value, isOfReplaced: value.served.until !== undefined };
+}
+
+export async function checkReceipt(network: Network, id: string): Promise<Finding<FinalPayment>> {
+  const receipt = await fetchReceipt("smt_getReceipt", { id });
   const head = new Reader(bytesOf(receipt));
   head.take(4 + 1);
   const [shard, committee] = [head.number(4), head.take(32)];

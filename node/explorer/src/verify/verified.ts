@@ -7,7 +7,7 @@ import { acceptedNetwork, offeredNetwork } from "./genesis.js";
 import { checkProof, PROOF_BYTES } from "./light.js";
 import { pinned, usePinChanges } from "./pin.js";
 import { checkProgram, type Program } from "./program.js";
-import { checkBalance, checkEntry, checkReceipt, checkSnapshot, type Finding } from "./signed.js";
+import { checkArrival, checkBalance, checkEntry, checkOutcome, checkReceipt, checkSnapshot, type Finding, type Parties } from "./signed.js";
 
 /** A signed state stands for the present until it is older than both of these. */
 const RECENT_MS = 60_000;
@@ -68,6 +68,12 @@ export const useNetwork = (): Reply<Network> => useAsked(acceptedNetwork, String
 
 /** A final payment. */
 export const useReceipt = (id: string) => useVerified([id], (network) => checkReceipt(network, id));
+
+/** The reply of an object to a payment, with its answer or refusal. */
+export const useOutcome = (payment: Parties) => useVerified([payment.id, payment.payer, payment.payee], (network) => checkOutcome(network, payment));
+
+/** An object's credit in the history of its payee's shard. */
+export const useArrival = (credit: Parties) => useVerified([credit.id], (network) => checkArrival(network, credit));
 
 /** An account in the newest signed state. */
 export const useBalance = (address: string) => useVerified([address], (network) => checkBalance(network, address), STATE_POLL_MS);

@@ -3,10 +3,9 @@ import { useEffect, useState } from "preact/hooks";
 import { type Emitted, type Operation } from "../../../../sdk/typescript/src/index.js";
 import { readOperation } from "../../../../sdk/typescript/src/operation.js";
 import { useAsked } from "../net.js";
-import { Address, Ago, Amount, Badge, Card, type Column, Foreign, href, Icon, Pager, Reported, Table, Trouble, useCursors } from "../ui.js";
+import { Address, Ago, Badge, Card, type Column, Foreign, href, Icon, Money, Pager, Reported, Table, Trouble, useCursors } from "../ui.js";
 import { announceChange, type Bench, inspect, useBench, useLive } from "./bench.js";
-import { answerOf, argumentsOf, Call, eventOf, Events, Log } from "./call.js";
-import { methodName } from "./description.js";
+import { answerOf, argumentsOf, Call, eventOf, Events, isBare, Log, nameOf } from "./call.js";
 import { Failure } from "./failure.js";
 import { type Fetch, type Found, NEWEST, search } from "./history.js";
 import { textOf } from "./notation.js";
@@ -41,9 +40,12 @@ function Outcome({ of }: { of: Operation }) {
   return answer && answer.type !== "unit" ? <> → <Value of={answer} /></> : null;
 }
 
+const ORIGINS = { payment: "payment", message: "message", reply: "reply", call: "nested call" };
+
 function Cause({ of: { origin, caller, amount } }: { of: Operation }) {
   if (origin === "schedule") return <Badge>scheduled</Badge>;
-  return <><Address of={caller} />{origin !== "signed" && <div><Badge tone="info">{origin === "payment" ? <>paid <Amount of={amount} /></> : "message"}</Badge></div>}</>;
+  if (origin === "signed") return <Address of={caller} />;
+  return <><Address of={caller} /><div><Badge tone="info">{ORIGINS[origin]}{amount > 0n && <> {origin === "payment" ? "of" : "with"} <Money of={amount} /></>}</Badge></div></>;
 }
 
 const More = ({ than }: { than: unknown[] }) => (than.length > LINES_MAX ? <small class="quiet">and {than.length - LINES_MAX} more</small> : null);
@@ -52,8 +54,10 @@ const More = ({ than }: { than: unknown[] }) => (than.length > LINES_MAX ? <smal
 function viewsOf(bench: Bench, filter: string) {
   const has = (text: string) => text.toLowerCase().includes(filter);
   const link = ({ id }: Operation) => href("object", bench.address, id);
-  const name = ({ method }: Operation) => methodName(bench.description, method);
+  const name = (one: Operation) => nameOf(bench, one);
+  const linked = (one: Operation) => <a href={link(one)}><code><Foreign text={name(one)} /></code></a>;
   const callText = (one: Operation) => {
+    if (isBare(one)) return `${name(one)} ${one.caller}`;
     const outcome = one.error ? `${one.error.kind}: ${one.error.message}` : textOf(answerOf(bench, one)!, bench.prefix);
     return `${name(one)}${textOf(argumentsOf(bench, one), bench.prefix)} ${outcome} ${one.caller}`;
   };
@@ -62,12 +66,12 @@ function viewsOf(bench: Bench, filter: string) {
   const events = (one: Operation) => one.events.filter((event) => has(name(one)) || has(eventText(event)));
   const lines = (one: Operation) => one.log.filter((line) => has(name(one)) || has(line));
   const calls: Column<Operation>[] = [
-    { name: "Call", wide: true, cell: (one) => <><Call of={one} to={link(one)} /><Outcome of={one} /></> },
+    { name: "Call", wide: true, cell: (one) => <>{isBare(one) ? <span class="call">{linked(one)}</span> : <Call of={one} to={link(one)} />}<Outcome of={one} /></> },
     { name: "Caller", cell: (one) => <Cause of={one} /> },
   ];
   const beside = (title: string, cell: Column<Operation>["cell"]): Column<Operation>[] => [
     { name: title, wide: true, cell },
-    { name: "Method", cell: (one) => <a href={link(one)}><code><Foreign text={name(one)} /></code></a> },
+    { name: "Method", cell: linked },
   ];
   return {
     Operations: { isMatch: isCall, columns: calls, none: "No operations are here yet. Call a mutator to make one." },

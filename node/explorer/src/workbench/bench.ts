@@ -18,6 +18,8 @@ export interface Bench {
   caller: Caller;
   /** Absent unless this page can sign as the owner. On a closed network, nobody else may inspect the object. */
   owner?: Caller;
+  /** Whether the faucet gives a caller the money that it lacks. */
+  mayTopUp: boolean;
   /** Fires `change` when the object has run an operation. */
   changes: EventTarget;
 }
@@ -40,7 +42,7 @@ export function requirePinForKeyFile({ caller, network }: Bench): void {
 export const inspect = <T>({ connection, address, owner }: Bench, method: string, params: object = {}) =>
   connection.call<T>(method, { object: address, ...params }, { signer: owner?.signer });
 
-/** An upgrade, or a call from another object, changes the state without an operation of this one. */
+/** An upgrade changes the state without an operation of this one. */
 export const REFRESH_MS = 5000;
 
 /** What `ask` finds out about the object, kept up to date. It starts anew with other `inputs`. */

@@ -21,7 +21,9 @@ export interface StateField extends Named {
 export interface Method {
   id: number;
   name: string;
-  kind: "getter" | "mutator" | "receiver" | "init";
+  kind: "getter" | "mutator" | "receiver" | "reply" | "init";
+  /** Whether a call may carry money. */
+  payable?: boolean;
   text: string;
   arguments: Named[];
   returns: Type;
@@ -39,11 +41,14 @@ const UPGRADE = 0;
 /** Methods from this id on belong to the SDK: `init`, and those of a presence field. */
 const FIRST_RESERVED = 0xffff_ff00;
 
+/** The ledger's own method on every object, which runs a failed reply again. */
+export const RETRY = 0xffff_ff20;
+
 export const isCallable = ({ id, kind }: Method) => id !== UPGRADE && id < FIRST_RESERVED && (kind === "getter" || kind === "mutator");
 
 export const methodOf = ({ methods }: Description, id: number) => methods.find((method) => method.id === id);
 
-export const methodName = (description: Description, id: number) => methodOf(description, id)?.name ?? `method ${id}`;
+export const methodName = (description: Description, id: number) => methodOf(description, id)?.name ?? (id === RETRY ? "retry" : `method ${id}`);
 
 export type Scalar = Extract<Type, string> | { bytes: number };
 

@@ -1,7 +1,7 @@
 import { type ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { type Plain } from "../../../../sdk/typescript/src/index.js";
-import { Field, foreign } from "../ui.js";
+import { type Currency, type Plain } from "../../../../sdk/typescript/src/index.js";
+import { counted, Field, foreign, parseMoney } from "../ui.js";
 import { useBench } from "./bench.js";
 import { type Named, shapeOf, structOf } from "./description.js";
 import { blank, type Draft, Mistake, parse } from "./draft.js";
@@ -12,37 +12,55 @@ interface FormProps {
   name: string;
   /** Give the form another key when these change. */
   fields: Named[];
+  /** Also asks for an amount, in the input `input-NAME--pay`. An optional one is 0 if it is left empty. */
+  money?: "required" | "optional";
   action: string;
   isPrimary?: boolean;
   busy?: boolean;
-  submit: (values: Plain[]) => void;
+  submit: (values: Plain[], amount: bigint) => void;
   /** The outcome of the last `submit`. */
   children?: ComponentChildren;
 }
 
+/** A program states its prices in base units, so the user has to see what the typed amount is in those. */
+function unitOf(amount: string, currency?: Currency): string {
+  if (!currency) return "base units";
+  try {
+    return `${currency.name} (${counted(parseMoney(amount, currency), "base unit")})`;
+  } catch {
+    return currency.name;
+  }
+}
+
 /** Asks for typed values, with an input for each part or as JSON. */
-export function Form({ name, fields, action, isPrimary, busy, submit, children }: FormProps) {
-  const { prefix } = useBench();
+export function Form({ name, fields, money, action, isPrimary, busy, submit, children }: FormProps) {
+  const { prefix, network: { currency } } = useBench();
   const [draft, setDraft] = useState<Draft>(() => blank(structOf(fields)));
   const [json, setJson] = useState<string>();
-  const [mistake, setMistake] = useState<Mistake>();
+  const [amount, setAmount] = useState("");
+  const [mistake, setMistake] = useState<Error>();
   const id = `input-${name}`;
   const onSubmit = (event: Event) => {
     event.preventDefault();
     if (busy) return;
     try {
-      submit(parse(structOf(fields), json ?? draft, prefix) as Plain[]);
+      submit(parse(structOf(fields), json ?? draft, prefix) as Plain[], money === "required" || (money && amount.trim()) ? parseMoney(amount, currency) : 0n);
       setMistake(undefined);
     } catch (error) {
-      if (!(error instanceof Mistake)) throw error;
+      if (!(error instanceof Mistake || error instanceof RangeError)) throw error;
       setMistake(error);
     }
   };
   return (
     <form id={`call-${name}`} class="inputs" onSubmit={onSubmit}>
       {json === undefined
-        ? <Fields id={id} fields={fields} draft={draft} change={setDraft} wrong={mistake && [id, ...mistake.path].join("-")} />
+        ? <Fields id={id} fields={fields} draft={draft} change={setDraft} wrong={mistake instanceof Mistake ? [id, ...mistake.path].join("-") : undefined} />
         : <Field label="Arguments" hint="JSON"><textarea id={id} rows={6} spellcheck={false} value={json} onInput={(event) => setJson(event.currentTarget.value)} /></Field>}
+      {money && (
+        <Field label="Money to send" hint={unitOf(amount, currency)}>
+          <input id={`${id}--pay`} inputMode="decimal" autocomplete="off" aria-invalid={mistake instanceof RangeError} value={amount} onInput={(event) => setAmount(event.currentTarget.value)} />
+        </Field>
+      )}
       <div class="row submit">
         <button type="submit" class={isPrimary ? "primary" : undefined} aria-disabled={busy}>{action}</button>
         {fields.some(({ type }) => shapeOf(type).is !== "scalar") && (

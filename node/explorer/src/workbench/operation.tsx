@@ -1,16 +1,16 @@
 import { type Operation, type Sent, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { readOperation } from "../../../../sdk/typescript/src/operation.js";
 import { useAsked } from "../net.js";
-import { Address, Amount, Badge, Card, Facts, Foreign, href, Id, Page, Reported, Time, Trouble } from "../ui.js";
+import { Address, Amount, Badge, Card, Facts, Foreign, href, Id, Money, Page, Reported, Time, Trouble } from "../ui.js";
 import { type Bench, inspect, useBench } from "./bench.js";
-import { answerOf, Events, Log } from "./call.js";
+import { answerOf, Events, isBare, Log, nameOf } from "./call.js";
 import { Changes, useReplay } from "./changes.js";
-import { methodName, methodOf, structOf } from "./description.js";
+import { methodOf, structOf } from "./description.js";
 import { Failure } from "./failure.js";
 import { typed } from "./notation.js";
 import { Answer } from "./value.js";
 
-const CALLERS = { signed: "Caller", payment: "Paid by", message: "Message from", schedule: "Scheduled by" };
+const CALLERS = { signed: "Caller", payment: "Payment from", message: "Message from", reply: "Reply from", call: "Called by", schedule: "Scheduled by" };
 
 /** `id` can also be an ordinal. */
 async function find(bench: Bench, id: string): Promise<Operation> {
@@ -21,7 +21,9 @@ async function find(bench: Bench, id: string): Promise<Operation> {
   return found;
 }
 
-const sentLine = ({ to, amount, method }: Sent) => <div>{method === undefined ? <Amount of={amount} /> : "a message"} to <Address of={to} /></div>;
+const sentLine = ({ to, amount, method, reply }: Sent) => (
+  <div>{reply ? "a reply" : method === undefined ? "a payment" : "a message"}{amount > 0n && <> with <Money of={amount} /></>} to <Address of={to} /></div>
+);
 
 function Details({ of }: { of: Operation }) {
   const bench = useBench();
@@ -33,8 +35,8 @@ function Details({ of }: { of: Operation }) {
         <Facts
           of={[
             [CALLERS[of.origin], <Address of={of.caller} />],
-            ["Amount", of.origin === "payment" && <Amount of={of.amount} />],
-            ["Arguments", <Answer label="Arguments" of={typed(method && structOf(method.arguments), of.arguments)} />],
+            ["Amount", of.amount > 0n && <Money of={of.amount} />],
+            ["Arguments", !isBare(of) && <Answer label="Arguments" of={typed(method && structOf(method.arguments), of.arguments)} />],
             ["Answer", answer && <Answer label="Answer" of={answer} />],
             ["Error", of.error && <Failure of={of.error} />],
             ["Events", of.events.length > 0 && <Events of={of.events} />],
@@ -54,7 +56,7 @@ function Details({ of }: { of: Operation }) {
 export function OperationView({ id }: { id: string }) {
   const bench = useBench();
   const { reply, error } = useAsked(() => find(bench, id), id);
-  const title = reply ? <><Foreign text={methodName(bench.description, reply.method)} /> {reply.error && <Badge tone="bad">failed</Badge>}</> : "Operation";
+  const title = reply ? <><Foreign text={nameOf(bench, reply)} /> {reply.error && <Badge tone="bad">failed</Badge>}</> : "Operation";
   const kind = <a href={href("object", bench.address)}>Operation of <Foreign text={bench.description.name} /></a>;
   return <Page kind={kind} title={title} subtitle={<Id of={reply?.id ?? id} full />}>{reply ? <Details of={reply} /> : <Trouble of={error} what="This operation" />}</Page>;
 }

@@ -1,18 +1,22 @@
 // What the ledger knows about an object, beside its state.
 import { SmtError } from "../../../../sdk/typescript/src/index.js";
 import { type Reply } from "../net.js";
-import { Address, Ago, Amount, counted, Foreign, href, Id, Meter, Notice, Reported, size, Stat, Stats } from "../ui.js";
+import { Address, Ago, counted, Foreign, href, Id, Meter, Money, Notice, Reported, size, Stat, Stats } from "../ui.js";
 import { Claim, isFalse, Unverified, type Verified } from "../verify.js";
 import { type Program } from "../verify/program.js";
 import { useBench, useLive } from "./bench.js";
 import { methodName } from "./description.js";
 import { Failure } from "./failure.js";
+import { type FailedReply } from "./replies.js";
 
 /** Reply of `smt_getObject`. */
 export interface ObjectInfo {
   description: string;
   balance: string;
   scheduled: number;
+  /** Its messages whose reply has not run yet. */
+  pending: number;
+  failed_replies?: FailedReply[];
   sealed: boolean;
   program?: string;
   owner?: string;
@@ -33,7 +37,7 @@ function Storage() {
   const note = reply && (
     <>
       <Meter label="Storage in use" used={Number(reply.used_bytes)} limit={Number(reply.capacity_bytes)} />
-      {reply.units > 0 && <>{counted(reply.units, "unit")}, deposit <Amount of={reply.deposit} /></>}
+      {reply.units > 0 && <>{counted(reply.units, "unit")}, deposit <Money of={reply.deposit} /></>}
     </>
   );
   return <Stat id="storage" label={<>Storage <Reported /></>} note={note}>{reply ? <>{size(reply.used_bytes)} <small>of {size(reply.capacity_bytes)}</small></> : "…"}</Stat>;
@@ -64,9 +68,9 @@ export function Summary({ info, proven }: { info: ObjectInfo; proven: Reply<Veri
       {info.upgrade_error && <Notice tone="warn">The last upgrade has failed: <Foreign text={info.upgrade_error} /></Notice>}
       {info.schedule_error && <ScheduleError of={info.schedule_error} />}
       <Stats>
-        <Stat id="object-balance" label={<>Balance <Reported /></>} note="See its payments" to={href("account", address)}><Amount of={info.balance} /></Stat>
+        <Stat id="object-balance" label={<>Balance <Reported /></>} note="See its payments" to={href("account", address)}><Money of={info.balance} /></Stat>
         {info.program && <Storage />}
-        <Stat label={<>Scheduled <Reported /></>}>{counted(info.scheduled, "call")}</Stat>
+        <Stat id="waiting" label={<>Scheduled <Reported /></>} note={`${counted(info.pending, "message")} pending`}>{counted(info.scheduled, "call")}</Stat>
         <Stat label="Owner">{claim(ownerOf)}</Stat>
         <Stat label="Program" note={info.program && seal}>{claim(programOf)}</Stat>
       </Stats>

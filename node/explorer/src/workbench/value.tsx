@@ -1,7 +1,6 @@
-import { useMemo, useState } from "preact/hooks";
+import { useContext, useMemo, useState } from "preact/hooks";
 import { type Plain } from "../../../../sdk/typescript/src/index.js";
-import { Address, type Column, foreign, size, Table, useSlice } from "../ui.js";
-import { useBench } from "./bench.js";
+import { Address, type Column, foreign, NetworkContext, size, Table, useSlice } from "../ui.js";
 import { fieldsOf, shapeOf, type Type } from "./description.js";
 import { partOf, textOf, type Token, tokens, type Typed } from "./notation.js";
 import { type Picture, urlOf } from "./picture.js";
@@ -49,7 +48,7 @@ function Thumbnail({ of }: { of: Picture }) {
 
 /** A value within a line. A text that stands alone has no quotes. */
 export function Value({ of }: { of: Typed }) {
-  const { prefix } = useBench();
+  const prefix = useContext(NetworkContext)?.address_prefix ?? "";
   const [isWhole, setWhole] = useState(false);
   const prose = of.type === "string" && (of.plain as string).trim() !== "" ? (of.plain as string) : undefined;
   const { shown, isCut } = shorten(prose ? [{ kind: "text", text: prose }] : tokens(of, prefix));

@@ -5,7 +5,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { type Network, type Signer, type SmtError } from "../../../../sdk/typescript/src/index.js";
 import { asError, signingConnection, useAsked } from "../net.js";
 import { type NodeInfo } from "../rpc.js";
-import { Card, Columns, Empty, Foreign, Id, Page, Trouble, useNow } from "../ui.js";
+import { Card, Columns, Empty, Foreign, Id, NetworkContext, Page, Trouble, useNow } from "../ui.js";
 import { useNetwork, useProgram } from "../verify.js";
 import { objectAddress } from "../verify/program.js";
 import { Activity, Pulse } from "./activity.js";
@@ -24,6 +24,7 @@ import { Mutator } from "./mutator.js";
 import { OperationView } from "./operation.js";
 import { Pay } from "./pay.js";
 import { ProvenProgram } from "./proofs.js";
+import { FailedReplies } from "./replies.js";
 import { Scheduled } from "./scheduled.js";
 import { State } from "./state.js";
 import { type ObjectInfo, Summary } from "./summary.js";
@@ -44,7 +45,7 @@ export function Workbench({ address: name, operation, node }: Props) {
   if (!network) return <Missing address={name} error={error} />;
   try {
     const address = objectAddress(network, name, node.shard);
-    return <Connected key={address} address={address} operation={operation} node={node} network={network} />;
+    return <NetworkContext.Provider value={network}><Connected key={address} address={address} operation={operation} node={node} network={network} /></NetworkContext.Provider>;
   } catch (error) {
     return <Missing address={name} error={asError(error)} />;
   }
@@ -70,12 +71,13 @@ function Connected({ address, operation, node, network }: Props & { network: Net
   const bench = useMemo(() => {
     if (!info || !callers) return undefined;
     const description: Description = JSON.parse(info.description);
-    return { address, prefix: network.address_prefix, network, description, connection, changes, caller: callers.current, owner: callers.owner };
+    const mayTopUp = node.faucet !== undefined && network.kind === "development";
+    return { address, prefix: network.address_prefix, network, description, connection, changes, mayTopUp, caller: callers.current, owner: callers.owner };
   }, [info?.description, callers, connection]);
   if (!info || !callers || !bench || error?.is("unknown_object")) return <Missing address={address} error={error} />;
   return (
     <BenchContext.Provider value={bench}>
-      {!operation ? <ObjectView info={info} error={error} callers={callers} hasFaucet={node.faucet !== undefined} />
+      {!operation ? <ObjectView info={info} error={error} callers={callers} />
         : mayInspect(bench) ? <OperationView key={operation} id={operation} />
         : <Page title="Operation" subtitle={<Id of={operation} full />}><Closed /><CallerChoice callers={callers} hasOwner={info.owner !== undefined} /></Page>}
     </BenchContext.Provider>
@@ -98,7 +100,7 @@ function Shortcuts() {
   );
 }
 
-function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; error?: SmtError; callers: Callers; hasFaucet: boolean }) {
+function ObjectView({ info, error, callers }: { info: ObjectInfo; error?: SmtError; callers: Callers }) {
   const bench = useBench();
   const { address, description, network } = bench;
   const proven = useProgram(address, info.program);
@@ -123,6 +125,7 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
       {address === developed && <Build />}
       {error && <Trouble of={error} what="This object" />}
       <Summary info={info} proven={proven} />
+      {info.failed_replies && <FailedReplies of={info.failed_replies} />}
       <Shortcuts />
       {isWide && state}
       <Columns wide="left">
@@ -136,7 +139,7 @@ function ObjectView({ info, error, callers, hasFaucet }: { info: ObjectInfo; err
           <CallerChoice callers={callers} hasOwner={info.owner !== undefined} />
           <Join key={bench.caller.address} />
           <ProvenProgram.Provider value={program}>{parts.mutators}</ProvenProgram.Provider>
-          <Pay hasFaucet={hasFaucet} />
+          <Pay />
         </div>
       </Columns>
     </Page>

@@ -196,11 +196,19 @@ fn faults_of_a_description_name_the_key_and_the_rule() {
         (format!("fee_accounts = [\"{first}\", \"{first}\"]"), "second account of shard 0"),
         ("[limits]\nfree = true".to_owned(), "must have prices"),
         ("[limits]\nfee = 0".to_owned(), "fee"),
+        ("currency = \"GOLD:19\"".to_owned(), "0 to 18 decimals"),
         ("verifying_key = \"none\"".to_owned(), "cannot read the verifying key"),
         ("join_verifying_key = \"none\"".to_owned(), "needs verifying_key"),
     ] {
         folder.refuses(&format!("{}{more}", folder.description), &[word]);
     }
+}
+
+#[test]
+fn the_description_names_the_currency() {
+    let folder = Folder::new();
+    let genesis = folder.build(&format!("{}currency = \"GOLD:6\"", folder.description)).unwrap().genesis;
+    assert_eq!(genesis.currency.map(|currency| currency.to_string()).as_deref(), Some("GOLD:6"));
 }
 
 #[test]

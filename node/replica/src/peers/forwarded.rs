@@ -29,6 +29,8 @@ pub const PROVEN: &str = "proven";
 pub const RECEIPTS: &str = "receipts";
 /// Runs a getter like `smt_readObject`, but also returns what the getter has read ([`Evaluation`]).
 pub const EVALUATE: &str = "evaluate";
+/// Runs several [`Getters`] on one state, and returns their [`Evaluations`].
+pub const EVALUATE_ALL: &str = "evaluate_all";
 /// Waits for entries after a position of the log, and returns the keys that they have changed ([`Changes`]).
 pub const CHANGES: &str = "changes";
 /// Waits until the replica's counters of activity differ from those that the caller knows, and returns them.
@@ -39,7 +41,8 @@ pub const TIMED: &str = "timed";
 pub const TIME_TO_FINAL: &str = "time_to_final";
 
 /// The internal calls that followers may make.
-pub const FOR_FOLLOWERS: [&str; 8] = [ACTIVITY, CHANGES, CREDITED, EVALUATE, OPERATE, PROVEN, SUBMIT, WAIT_CREDITED];
+pub const FOR_FOLLOWERS: [&str; 9] =
+    [ACTIVITY, CHANGES, CREDITED, EVALUATE, EVALUATE_ALL, OPERATE, PROVEN, SUBMIT, WAIT_CREDITED];
 
 /// Most calls in a request.
 pub const CALLS_MAX: usize = 512;
@@ -140,6 +143,37 @@ pub struct Changes {
     pub end: u64,
     /// `None` if they are too many, or forgotten.
     pub keys: Option<Vec<HexBytes>>,
+}
+
+/// Parameters of [`EVALUATE_ALL`].
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Getters {
+    /// The address of the object.
+    pub object: [u8; 32],
+    /// Its getters.
+    pub getters: Vec<Getter>,
+    /// The state must include all operations up to this ordinal.
+    pub after: u64,
+}
+
+/// One of [`Getters`].
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Getter {
+    /// Id of the method.
+    pub method: u32,
+    /// Its arguments.
+    pub arguments: HexBytes,
+    /// Who has logged in. It is the node's word, like [`Call::viewer`].
+    pub caller: Option<[u8; 32]>,
+}
+
+/// Answer to [`EVALUATE_ALL`].
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Evaluations {
+    /// The state includes all operations up to this ordinal.
+    pub ordinal: u64,
+    /// Each getter's answer or failure.
+    pub outcomes: Vec<Result<HexBytes, RpcError>>,
 }
 
 /// Answer to [`EVALUATE`].

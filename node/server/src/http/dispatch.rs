@@ -402,8 +402,8 @@ impl Dispatcher {
                 let id = subscriptions.reserve(self.config.subscriptions_max, &caller.client.memory)?;
                 Ok(Box::pin(async move {
                     let (topic, wants_patches) = (request.topic, request.patches.unwrap_or_default());
-                    let (sink, source) =
-                        EventSink::new(self.config.subscription_queue_max, caller.client.memory.clone());
+                    let (memory, outlet) = (caller.client.memory.clone(), subscriptions.outlet.clone());
+                    let (sink, source) = EventSink::new(self.config.subscription_queue_max, memory, outlet);
                     if let Err(error) = self.handler.subscribe(request, sink).await {
                         subscriptions.remove(id);
                         return Err(error);

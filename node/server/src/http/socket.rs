@@ -194,7 +194,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
         Ok(true)
     }
 
-    /// Moves one of each to the output, so that none starves the others: a pong, a reply, a notification. Returns whether more may wait.
+    /// Moves one of each to the output, so that none starves the others: a pong, a reply, an event or a change of answers. Returns
+    /// whether more may wait.
     fn fill(&mut self) -> bool {
         if !self.output.has_room() {
             return false;
@@ -203,11 +204,12 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<'_, S> {
             self.output.control(Control::Pong, &payload);
         }
         let has_replied = self.reply();
-        let Some(Outgoing { kind, payload, charge }) = self.subscriptions.take(&self.caller.client.memory) else {
-            return has_replied;
-        };
-        self.output.message(kind, &payload, charge);
-        true
+        let messages = self.subscriptions.take(&self.caller.client.memory);
+        let has_notified = !messages.is_empty();
+        for Outgoing { kind, payload, charge } in messages {
+            self.output.message(kind, &payload, charge);
+        }
+        has_replied || has_notified
     }
 
     /// Moves the oldest reply to the output. Returns whether there was one.

@@ -6,7 +6,7 @@ use futures::task::AtomicWaker;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::{Charge, Share};
 use smt_api::schema::{AnswerEvent, Event, Notification, Topic};
-use smt_api::subscription::{Delivery, EventSource, Version};
+use smt_api::subscription::{Delivery, EventSource, Outlet, Version};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_types::patch::{self, Frame};
 use std::borrow::Cow;
@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::task::{Wake, Waker};
 
-/// Answers up to this length are always sent, because the memory that a subscription is charged for covers one. Bytes.
+/// A lone answer up to this length is always sent, because the memory that a subscription is charged for covers one. Bytes.
 const SHORT: usize = 1 << 10;
 
 /// The memory of an idle subscription, about.
@@ -45,15 +45,15 @@ struct Active {
 }
 
 impl Active {
-    /// The message for a delivery, or why the subscription ends.
-    fn encode(&mut self, delivery: Delivery, memory: &Share) -> Result<Outgoing, &'static str> {
+    /// The message for a delivery, or why the subscription ends. `has_more`: another message of the same change follows.
+    fn encode(&mut self, delivery: Delivery, memory: &Share, has_more: bool) -> Result<Outgoing, &'static str> {
         match delivery {
             Delivery::Event(event, charge) => {
-                Ok(Outgoing { charge: Some(charge), ..self.notification(Some(event), None) })
+                Ok(Outgoing { charge: Some(charge), ..self.notification(Some(event), None, has_more) })
             }
             Delivery::Answer(ordinal, version) => {
-                let mut message = self.answer(ordinal, &version);
-                if message.payload.len() > SHORT {
+                let mut message = self.answer(ordinal, &version, has_more);
+                if has_more || message.payload.len() > SHORT {
                     message.charge = Some(memory.take(message.payload.len()).map_err(|_| "slow_reader")?);
                 }
                 Ok(message)
@@ -62,24 +62,26 @@ impl Active {
         }
     }
 
-    fn answer(&mut self, ordinal: u64, version: &Version) -> Outgoing {
-        let has_previous = self.sent.replace(version.number) == Some(version.number.wrapping_sub(1));
+    fn answer(&mut self, ordinal: u64, version: &Version, has_more: bool) -> Outgoing {
+        let previous = self.sent.replace(version.number);
         let (answer, error) = match &version.outcome {
             Ok(answer) if self.start.wants_patches => {
-                let shared = version.patch.as_deref().filter(|_| has_previous);
-                let patch = shared.map_or_else(|| Cow::Owned(patch::whole(answer)), Cow::Borrowed);
-                let payload = Frame { subscription: self.start.id, ordinal, patch: &patch }.to_bytes();
+                let shared = version.patch.as_ref().filter(|(base, _)| Some(*base) == previous);
+                let patch = shared.map_or_else(|| Cow::Owned(patch::whole(answer)), |(_, patch)| Cow::Borrowed(patch));
+                let payload = Frame { has_more, subscription: self.start.id, ordinal, patch: &patch }.to_bytes();
                 return Outgoing { kind: Data::Binary, payload, charge: None };
             }
             Ok(answer) => (Some(HexBytes(answer.clone())), None),
             Err(error) => (None, Some(error.clone())),
         };
-        self.notification(Some(Event::Answer(Box::new(AnswerEvent { ordinal: Decimal(ordinal), answer, error }))), None)
+        let event = Event::Answer(Box::new(AnswerEvent { ordinal: Decimal(ordinal), answer, error }));
+        self.notification(Some(event), None, has_more)
     }
 
-    fn notification(&self, event: Option<Event>, closed: Option<&str>) -> Outgoing {
+    fn notification(&self, event: Option<Event>, closed: Option<&str>, has_more: bool) -> Outgoing {
         let Start { id, topic, .. } = self.start;
-        let params = Notification { subscription: id.to_string(), topic, event, closed: closed.map(ToOwned::to_owned) };
+        let (closed, more) = (closed.map(ToOwned::to_owned), has_more.then_some(true));
+        let params = Notification { subscription: id.to_string(), topic, event, closed, more };
         // Events that are already JSON text are copied as they are.
         let params = serde_json::to_string(&params).unwrap_or_default();
         let text = format!(r#"{{"jsonrpc":"2.0","method":"smt_subscription","params":{params}}}"#);
@@ -109,6 +111,7 @@ impl Wake for Signal {
 pub(crate) struct Subscriptions {
     table: Mutex<Table>,
     ready: Arc<Ready>,
+    pub(super) outlet: Outlet,
 }
 
 #[derive(Debug, Default)]
@@ -159,28 +162,46 @@ impl Subscriptions {
         self.ready.task.register(task);
     }
 
-    /// The next message. Subscriptions take turns.
-    pub(super) fn take(&self, memory: &Share) -> Option<Outgoing> {
-        loop {
-            let id = lock(&self.ready.ids).pop_front()?;
-            let mut table = lock(&self.table);
-            let Some((Some(active), _)) = table.active.get_mut(&id) else { continue };
-            let Some(delivery) = active.start.source.take(&active.waker) else { continue };
-            let message = active.encode(delivery, memory).map_err(|reason| active.notification(None, Some(reason)));
-            drop(table);
-            lock(&self.ready.ids).push_back(id);
-            return Some(message.unwrap_or_else(|last| {
-                self.remove(id);
-                last
-            }));
+    /// The next event, or all answers that wait. Subscriptions take turns.
+    pub(super) fn take(&self, memory: &Share) -> Vec<Outgoing> {
+        let (together, mut table, mut taken) = (self.outlet.lock(), lock(&self.table), Vec::new());
+        while taken.is_empty() {
+            let Some(first) = lock(&self.ready.ids).pop_front() else { return Vec::new() };
+            let is_answer = |id: &u64| matches!(table.active.get(id), Some((Some(active), _)) if active.start.topic == Topic::Answer);
+            let mut ids = VecDeque::new();
+            if is_answer(&first) {
+                let mut ready = lock(&self.ready.ids);
+                (ids, *ready) = ready.drain(..).partition(is_answer);
+            }
+            for id in std::iter::once(first).chain(ids) {
+                let Some((Some(active), _)) = table.active.get(&id) else { continue };
+                taken.extend(active.start.source.take(&active.waker).map(|delivery| (id, delivery)));
+            }
         }
+        drop(together);
+        let (mut taken, mut messages) = (taken.into_iter().peekable(), Vec::new());
+        while let Some((id, delivery)) = taken.next() {
+            let Some((Some(active), _)) = table.active.get_mut(&id) else { continue };
+            let has_more = taken.peek().is_some();
+            match active.encode(delivery, memory, has_more) {
+                Ok(message) => {
+                    messages.push(message);
+                    lock(&self.ready.ids).push_back(id);
+                }
+                Err(reason) => {
+                    messages.push(active.notification(None, Some(reason), has_more));
+                    table.active.remove(&id);
+                }
+            }
+        }
+        messages
     }
 
     /// Ends all subscriptions and returns their last messages.
     pub(super) fn end(&self) -> Vec<Outgoing> {
         let mut table = lock(&self.table);
         let all = std::mem::take(&mut table.active).into_values().filter_map(|(active, _)| active);
-        all.map(|active| active.notification(None, Some("stopping"))).collect()
+        all.map(|active| active.notification(None, Some("stopping"), false)).collect()
     }
 }
 
@@ -188,20 +209,44 @@ impl Subscriptions {
 mod tests {
     use super::*;
 
+    fn watcher(table: &Subscriptions, memory: &Share) -> smt_api::EventSink {
+        let id = table.reserve(9, memory).unwrap();
+        let (sink, source) = smt_api::EventSink::new(1, memory.clone(), table.outlet.clone());
+        table.start(Start { id, topic: Topic::Answer, wants_patches: true, source });
+        sink
+    }
+
     #[test]
     fn new_or_slow_watcher_gets_the_newest_answer_whole() {
         let (table, memory) = (Subscriptions::default(), Share::of(&smt_api::memory::Memory::new(1 << 20, 1)));
-        let id = table.reserve(1, &memory).unwrap();
-        let (sink, source) = smt_api::EventSink::new(1, memory.clone());
-        table.start(Start { id, topic: Topic::Answer, wants_patches: true, source });
+        let sink = watcher(&table, &memory);
         for (numbers, patch) in [(3..4, patch::whole(&[3])), (4..5, vec![9]), (5..8, patch::whole(&[7]))] {
             for number in numbers {
-                let version = Version { number, outcome: Ok(vec![number as u8]), patch: Some(vec![9]) };
+                let version = Version { number, outcome: Ok(vec![number as u8]), patch: Some((number - 1, vec![9])) };
                 sink.send_answer(number, Arc::new(version));
             }
-            assert_eq!(Frame::parse(&table.take(&memory).unwrap().payload).unwrap().patch, patch);
-            assert!(table.take(&memory).is_none());
+            assert_eq!(Frame::parse(&table.take(&memory)[0].payload).unwrap().patch, patch);
+            assert!(table.take(&memory).is_empty());
         }
+    }
+
+    #[test]
+    fn slow_watcher_gets_all_answers_and_ends_that_wait_as_one_change() {
+        let (table, memory) = (Subscriptions::default(), Share::of(&smt_api::memory::Memory::new(1 << 20, 1)));
+        let sinks = [(); 4].map(|()| watcher(&table, &memory));
+        assert!(table.take(&memory).is_empty());
+        sinks[3].end("behind");
+        // The memory does not suffice for the second answer.
+        for (ordinal, index, bytes) in [(1, 2, 1 << 20), (1, 0, 1), (2, 0, 1), (2, 1, 1)] {
+            sinks[index].send_answer(ordinal, Arc::new(Version::new(Ok(vec![0; bytes]))));
+        }
+        let messages = table.take(&memory);
+        for (message, reason) in messages.iter().zip(["behind", "slow_reader"]) {
+            assert!(message.payload.ends_with(format!(r#""closed":"{reason}","more":true}}}}"#).as_bytes()));
+        }
+        let frames = messages[2..].iter().map(|message| Frame::parse(&message.payload).unwrap());
+        let frames: Vec<_> = frames.map(|frame| (frame.subscription, frame.ordinal, frame.has_more)).collect();
+        assert_eq!(frames, [(1, 2, true), (2, 2, false)]);
     }
 
     #[test]

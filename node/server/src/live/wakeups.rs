@@ -10,7 +10,7 @@ use smt_types::Address;
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::{Arc, Mutex};
-use tokio::sync::oneshot;
+use tokio::sync::{Notify, oneshot};
 
 /// A position up to which the keys have not changed, or why changes can no longer be followed.
 type Woken = Result<u64, RpcError>;
@@ -28,6 +28,8 @@ struct Table {
     hasher: RandomState,
     issued: u64,
     has_feed: bool,
+    /// Signals that the journal has grown.
+    advanced: Arc<Notify>,
 }
 
 /// Dropping it ends the wait.
@@ -37,6 +39,9 @@ pub(crate) struct Waiter {
     since: u64,
     woken: oneshot::Receiver<Woken>,
 }
+
+/// Lets others check on a [`Waiter`].
+pub(crate) struct Probe(Wakeups, u64);
 
 fn object_of(key: &[u8]) -> &[u8] {
     key.get(..size_of::<Address>()).unwrap_or(key)
@@ -116,6 +121,7 @@ impl Wakeups {
             return;
         }
         table.journal = journal.clone();
+        table.advanced.notify_waiters();
         let Some(keys) = journal.since(known).filter(|_| !table.waiters.is_empty()) else {
             return table.wake_all(&Ok(known));
         };
@@ -132,9 +138,27 @@ impl Wakeups {
 
 impl Waiter {
     /// Returns when the keys may have changed.
-    pub(crate) async fn changed(mut self) -> Woken {
+    pub(crate) async fn changed(&mut self) -> Woken {
         // There is no sender if they had changed before the wait began.
         (&mut self.woken).await.unwrap_or(Ok(0)).map(|position| position.max(self.since))
+    }
+
+    pub(crate) fn probe(&self) -> Probe {
+        Probe(self.wakeups.clone(), self.id)
+    }
+}
+
+impl Probe {
+    /// Whether the waiter still waits once the feed has reached `position`. If so, its keys have not changed up to there.
+    pub(crate) async fn waits_at(&self, position: u64) -> bool {
+        loop {
+            let advanced = match &*lock(&self.0.0) {
+                table if !table.waiters.contains_key(&self.1) => return false,
+                table if table.journal.end() >= position => return true,
+                table => table.advanced.clone().notified_owned(),
+            };
+            advanced.await;
+        }
     }
 }
 
@@ -168,16 +192,30 @@ mod tests {
             wakeups.advance(&journal);
         }
         for waiters in [early, ranges.map(|range| wait(&wakeups, 1, range))] {
-            let woken = waiters.map(|waiter| waiter.changed().now_or_never());
+            let woken = waiters.map(|mut waiter| waiter.changed().now_or_never());
             assert_eq!(woken, [Some(Ok(1)), Some(Ok(1)), None, None, None]);
         }
         assert!(wakeups.wanted().is_none() && lock(&wakeups.0).index.is_empty());
     }
 
     #[test]
+    fn probe_vouches_only_for_positions_that_the_feed_has_reached() {
+        let (wakeups, mut journal) = (Wakeups::default(), Journal::default());
+        let waiter = wait(&wakeups, 0, (1, 5, 5));
+        for (position, changed, waits) in [(1, key(1, 4), true), (2, key(1, 5), false)] {
+            let probe = waiter.probe();
+            let mut asked = Box::pin(probe.waits_at(position));
+            assert_eq!((&mut asked).now_or_never(), None);
+            journal.push(position, vec![changed]);
+            wakeups.advance(&journal);
+            assert_eq!(asked.now_or_never(), Some(waits));
+        }
+    }
+
+    #[test]
     fn state_sync_wakes_all() {
         let wakeups = Wakeups::default();
-        let waiter = wait(&wakeups, 3, (1, 5, 5));
+        let mut waiter = wait(&wakeups, 3, (1, 5, 5));
         wakeups.advance(&Journal::after(9));
         assert_eq!(waiter.changed().now_or_never(), Some(Ok(3)));
     }

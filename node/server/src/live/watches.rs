@@ -4,12 +4,14 @@
 //! watch too, and are dismissed from it when the getter asks for its caller.
 
 use super::Query;
+use super::groups::Member;
+use super::wakeups::Probe;
 use crate::clients::Payer;
 use crate::{context, lock};
 use smt_api::memory::Charge;
-use smt_api::subscription::{EventSink, Version};
+use smt_api::subscription::Version;
+use smt_types::log::position_of;
 use std::collections::{BTreeMap, HashMap};
-use std::ops::Range;
 use std::sync::{Arc, Mutex};
 use tokio::sync::{Notify, oneshot};
 use tokio_util::sync::CancellationToken;
@@ -27,10 +29,25 @@ pub(crate) struct Watch {
     watchers: Mutex<Watchers>,
 }
 
+/// A watch's answer in one state.
+pub(crate) struct Run {
+    pub(crate) ordinal: u64,
+    pub(crate) version: Arc<Version>,
+    /// Checks on the watch's wait for a change of what this run has read.
+    pub(crate) probe: Probe,
+}
+
+impl Run {
+    /// Whether the answer is known to hold at an ordinal that is not before the run's.
+    pub(crate) async fn holds_at(&self, ordinal: u64) -> bool {
+        self.ordinal == ordinal || self.probe.waits_at(position_of(ordinal).0).await
+    }
+}
+
 #[derive(Default)]
 struct Watchers {
     /// Numbered in the order in which they have joined.
-    sinks: BTreeMap<u64, (EventSink, Payer)>,
+    members: BTreeMap<u64, (Arc<Member>, Payer)>,
     /// Tells those with a login to move to a watch of their own.
     logged_in: BTreeMap<u64, oneshot::Sender<()>>,
     issued: u64,
@@ -46,7 +63,12 @@ pub(crate) struct Watcher<'a> {
 
 impl Watches {
     /// `dismissal`: for a watcher with a login who joins an anonymous watch.
-    pub(crate) fn join(&self, query: Query, sink: EventSink, dismissal: Option<oneshot::Sender<()>>) -> Watcher<'_> {
+    pub(crate) fn join(
+        &self,
+        query: Query,
+        member: Arc<Member>,
+        dismissal: Option<oneshot::Sender<()>>,
+    ) -> Watcher<'_> {
         let mut table = lock(&self.0);
         let watch = table.get(&query).filter(|watch| !watch.ended.is_cancelled()).cloned().unwrap_or_else(|| {
             let (joined, ended, watchers) = Default::default();
@@ -57,7 +79,7 @@ impl Watches {
         let mut watchers = lock(&watch.watchers);
         let number = watchers.issued;
         watchers.issued = number.saturating_add(1);
-        watchers.sinks.insert(number, (sink, context::payer()));
+        watchers.members.insert(number, (member, context::payer()));
         watchers.logged_in.extend(dismissal.map(|dismissal| (number, dismissal)));
         if number > 0 {
             watch.joined.notify_one();
@@ -73,7 +95,7 @@ impl Watchers {
             return charge.shrink(bytes);
         }
         self.payer = None;
-        self.payer = self.sinks.iter().find_map(|(number, (sink, _))| Some((*number, sink.hold(bytes)?)));
+        self.payer = self.members.iter().find_map(|(number, (member, _))| Some((*number, member.sink.hold(bytes)?)));
     }
 }
 
@@ -89,7 +111,7 @@ impl Watch {
         let can_pay = |payer: &&Payer| {
             payer.overdraft().is_none() && refused.iter().all(|other| other.account() != payer.account())
         };
-        lock(&self.watchers).sinks.values().map(|(_, payer)| payer).find(can_pay).cloned()
+        lock(&self.watchers).members.values().map(|(_, payer)| payer).find(can_pay).cloned()
     }
 
     /// Sets the memory that the watch takes. Watchers that cannot afford it in their turn lose their subscription.
@@ -101,15 +123,15 @@ impl Watch {
     pub(crate) fn dismiss_logged_in(&self) {
         let mut watchers = lock(&self.watchers);
         for (number, dismissal) in std::mem::take(&mut watchers.logged_in) {
-            watchers.sinks.remove(&number);
+            watchers.members.remove(&number);
             // The watcher may be leaving anyway.
             dismissal.send(()).ok();
         }
     }
 
-    /// Sends an answer to the watchers with these numbers.
-    pub(crate) fn send(&self, to: Range<u64>, ordinal: u64, version: &Arc<Version>) {
-        lock(&self.watchers).sinks.range(to).for_each(|(_, (sink, _))| sink.send_answer(ordinal, version.clone()));
+    /// Offers a run to the watchers with numbers below `joined`.
+    pub(crate) fn offer(&self, joined: u64, run: &Arc<Run>) {
+        lock(&self.watchers).members.range(..joined).for_each(|(_, (member, _))| member.offer(run));
     }
 }
 
@@ -123,14 +145,14 @@ impl Watcher<'_> {
 impl Drop for Watcher<'_> {
     fn drop(&mut self) {
         let (mut table, mut watchers) = (lock(&self.watches.0), lock(&self.watch.watchers));
-        watchers.sinks.remove(&self.number);
+        watchers.members.remove(&self.number);
         watchers.logged_in.remove(&self.number);
         if let Some(bytes) =
             watchers.payer.take_if(|(payer, _)| *payer == self.number).map(|(_, charge)| charge.bytes())
         {
             watchers.charge(bytes);
         }
-        if watchers.sinks.is_empty() {
+        if watchers.members.is_empty() {
             self.watch.ended.cancel();
             // A watch that has failed may have a successor already.
             if table.get(&self.watch.query).is_some_and(|listed| Arc::ptr_eq(listed, &self.watch)) {
@@ -149,9 +171,11 @@ mod tests {
     fn watch_is_charged_once_until_its_last_watcher_leaves() {
         let (watches, memory) = (Watches::default(), Memory::new(1 << 20, 4));
         let [first, second] = [(); 2].map(|()| {
-            let (sink, source) = EventSink::new(1, Share::of(&memory));
+            let (sink, source) = smt_api::EventSink::new(1, Share::of(&memory), Default::default());
             let query = Query { object: smt_types::Address::default(), method: 1, arguments: vec![], caller: None };
-            (watches.join(query, sink, None), source)
+            let (group, state) = Default::default();
+            let member = Arc::new(Member { query: Arc::new(query.anonymous()), sink, group, state });
+            (watches.join(query, member, None), source)
         });
         assert!(first.0.is_first() && !second.0.is_first());
         let watch = first.0.watch.clone();

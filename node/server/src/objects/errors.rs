@@ -1,11 +1,10 @@
 //! Turns what the core and the programs report about operations into errors for clients.
 
-use crate::context;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_consensus::Unordered;
 use smt_ledger::objects::Queried;
-use smt_types::Seq;
 use smt_types::operation::{Cause, Failure};
+use smt_types::{Address, Seq};
 
 /// The error for an operation that has not run in time.
 pub(super) fn late(seq: Seq, next: Seq) -> RpcError {
@@ -25,8 +24,8 @@ pub(super) fn paused() -> RpcError {
 }
 
 /// A getter's answer or error, for the viewer.
-pub(crate) fn answer_of(queried: &Queried, ordinal: u64) -> Result<Vec<u8>, RpcError> {
-    queried.outcome.clone().map_err(|failure| match context::viewer() {
+pub(crate) fn answer_of(queried: &Queried, ordinal: u64, viewer: Option<Address>) -> Result<Vec<u8>, RpcError> {
+    queried.outcome.clone().map_err(|failure| match viewer {
         None if failure.kind == smt_ledger::objects::LOGIN_REQUIRED => {
             RpcError::new(ErrorKind::LoginRequired, failure.text).with("ordinal", ordinal)
         }

@@ -11,10 +11,10 @@ use smt_replica::ReplicaHandle;
 use smt_store::disk::Committed;
 use smt_store::{Column, KeyRange, Order};
 use smt_types::address::Hrp;
-use smt_types::credit::{Content, Credit};
+use smt_types::credit::Credit;
 use smt_types::log::{Entry, Item, ordinal, position_of};
-use smt_types::operation::{DueCall, Notes};
-use smt_types::{Address, Epoch, SignedOperation};
+use smt_types::operation::{DueCall, NestedCall, Notes};
+use smt_types::{Address, Epoch, PaymentId, SignedOperation};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -44,12 +44,11 @@ impl Log {
         Some((archive::entry(&self.reader(), position, term)?, cut.map(|(epoch, ..)| epoch)))
     }
 
-    /// The operation at an ordinal. With `object`, only if it is one of that object.
+    /// The operation at an ordinal. With `object`, as that object has seen it, and only if it has.
     pub(super) fn operation_at(&self, ordinal: u64, object: Option<Address>) -> Option<OperationRecord> {
         let (entry, epoch) = self.entry(position_of(ordinal).0)?;
         let (_, item) = entry.numbered().find(|(found, _)| *found == ordinal)?;
-        let item = Some(item).filter(|item| object.is_none() || item.object() == object)?;
-        self.operation_record(ordinal, item, entry.signed.header.dense.time_us, epoch)
+        self.operation_record(object.or(item.object())?, ordinal, item, entry.signed.header.dense.time_us, epoch)
     }
 
     /// Reads at most `limit` operations of an object from the log, between the ordinal `from` and the position `last`. Returns `None` if this
@@ -58,9 +57,10 @@ impl Log {
         let (mut operations, mut next, mut bytes, mut scanned) = (Vec::new(), from, 0usize, 0u64);
         for position in position_of(from).0..=last {
             let (entry, epoch) = self.entry(position)?;
-            let own = entry.numbered().filter(|(ordinal, item)| *ordinal >= from && item.object() == Some(object));
+            let own = self.items_of(object, &entry).filter(|(ordinal, _)| *ordinal >= from);
             let time_us = entry.signed.header.dense.time_us;
-            for record in own.filter_map(|(ordinal, item)| self.operation_record(ordinal, item, time_us, epoch)) {
+            for record in own.filter_map(|(ordinal, item)| self.operation_record(object, ordinal, item, time_us, epoch))
+            {
                 if operations.len() >= limit || bytes >= PAGE_BYTES {
                     return Some(schema::Operations { operations, next: record.ordinal });
                 }
@@ -88,13 +88,12 @@ impl Log {
         let positions = self.positions(object, &ordinals, limit.saturating_add(2))?;
         // Older entries than one that is missing were deleted too.
         for (entry, epoch) in positions.into_iter().map_while(|position| self.entry(position)) {
-            let own =
-                entry.numbered().filter(|(ordinal, item)| ordinals.contains(ordinal) && item.object() == Some(object));
+            let own = self.items_of(object, &entry).filter(|(ordinal, _)| ordinals.contains(ordinal));
             for (ordinal, item) in Vec::from_iter(own).into_iter().rev() {
                 if operations.len() >= limit || bytes >= PAGE_BYTES || scanned >= SCAN_BYTES {
                     return Ok(schema::Operations { operations, next: Decimal(ordinal.saturating_add(1)) });
                 }
-                let record = self.operation_record(ordinal, item, entry.signed.header.dense.time_us, epoch);
+                let record = self.operation_record(object, ordinal, item, entry.signed.header.dense.time_us, epoch);
                 bytes = bytes.saturating_add(record.as_ref().map_or(0, OperationRecord::bytes));
                 operations.extend(record);
             }
@@ -117,41 +116,61 @@ impl Log {
         Ok(rows.map_err(store_error)?.iter().filter_map(|(key, _)| archive::number_of(key)).collect())
     }
 
-    /// An item with its outcome; `None` if it has not run at this ordinal.
+    /// The items of an entry that have called an object, with their ordinals.
+    fn items_of<'a>(&self, object: Address, entry: &'a Entry) -> impl Iterator<Item = (u64, &'a Item)> + use<'a> {
+        let ordinals = archive::object_log(&self.reader(), &object, entry.signed.header.position);
+        entry.numbered().filter(move |(ordinal, _)| ordinals.binary_search(ordinal).is_ok())
+    }
+
+    /// An item with its outcome, as `object` has seen it; `None` if it has not run at this ordinal, or has not called that object.
     fn operation_record(
         &self,
+        object: Address,
         ordinal: u64,
         item: &Item,
         time_us: u64,
         epoch: Option<Epoch>,
     ) -> Option<OperationRecord> {
-        let (reader, object) = (self.reader(), item.object()?);
-        let text = |address: &Address| smt_api::convert::address_text(address, self.hrp);
-        let (id, outcome) = archive::outcome_at(&reader, ordinal, item)?;
-        let (answer, error) = answer_or_error(outcome, ordinal);
-        let Notes { events, log, sent, due } = archive::notes(&reader, &id);
-        let credit = due.as_ref().and_then(|due| due.credit.as_ref());
+        let (reader, text) = (self.reader(), |address: &Address| smt_api::convert::address_text(address, self.hrp));
+        let (id, mut outcome) = archive::outcome_at(&reader, ordinal, item)?;
+        let Notes { mut events, mut log, mut sent, calls, due } = archive::notes(&reader, &id);
+        let (mut lane, mut credit) = (None, None);
         let (origin, caller, seq, method, arguments) = match (item, &due) {
+            _ if item.object() != Some(object) => {
+                let NestedCall { caller, method, .. } = calls.into_iter().find(|call| call.object == object)?;
+                events.retain(|(by, ..)| *by == object);
+                sent.retain(|sent| sent.payer == object);
+                (log, outcome) = (String::new(), Ok(Vec::new()));
+                (Origin::Call, caller, 0, method, &[][..])
+            }
             (Item::Operation(SignedOperation { operation, .. }), _) => {
+                lane = Some(Decimal(operation.lane));
                 (Origin::Signed, operation.caller.address(), operation.seq.0, operation.method, &*operation.arguments)
             }
-            (Item::Due { call, .. }, Some(DueCall { method, arguments, .. })) => {
-                let (origin, caller) = match credit {
-                    Some(credit) if credit.is_payment() => (Origin::Payment, credit.payer),
-                    Some(credit) => (Origin::Message, credit.payer),
-                    None => (Origin::Schedule, object),
+            (Item::Due { call, .. }, Some(DueCall { method, arguments, credit: cause })) => {
+                credit = cause.as_ref();
+                let origin = match credit {
+                    Some(credit) if credit.is_reply() => Origin::Reply,
+                    Some(credit) if credit.call().is_some() => Origin::Message,
+                    Some(_) => Origin::Payment,
+                    None => Origin::Schedule,
                 };
-                (origin, caller, *call, *method, arguments.as_slice())
+                (origin, credit.map_or(object, |credit| credit.payer), *call, *method, arguments.as_slice())
             }
             _ => return None,
         };
+        let (answer, error) = answer_or_error(outcome, ordinal);
         let event = |(by, name, value)| schema::ObjectEvent { object: text(&by), name, value: HexBytes(value) };
         let one_sent = |credit: &Credit| schema::Sent {
             id: credit.payment.into(),
             from: text(&credit.payer),
             to: text(&credit.payee),
             amount: Decimal(credit.amount.0),
-            method: if let Content::Message(method, _) = credit.content { Some(method) } else { None },
+            method: credit.call().map(|(method, _)| method),
+            reply: credit.is_reply().then_some(true),
+        };
+        let cause = |credit: &Credit| {
+            if credit.is_reply() { PaymentId::of_message(&object, credit.seq) } else { credit.payment }
         };
         Some(OperationRecord {
             id: id.0.into(),
@@ -159,7 +178,7 @@ impl Log {
             ordinal: Decimal(ordinal),
             origin,
             caller: text(&caller),
-            lane: item.signed().map(|signed| Decimal(signed.operation.lane)),
+            lane,
             seq: Decimal(seq),
             method,
             arguments: HexBytes(arguments.to_vec()),
@@ -169,8 +188,8 @@ impl Log {
             epoch: epoch.map(|epoch| Decimal(epoch.0)),
             events: (!events.is_empty()).then(|| events.into_iter().map(event).collect()),
             log: (!log.is_empty()).then(|| log.lines().map(str::to_owned).collect()),
-            cause: credit.map(|credit| credit.payment.into()),
-            amount: credit.filter(|credit| credit.is_payment()).map(|credit| Decimal(credit.amount.0)),
+            cause: credit.map(|credit| cause(credit).into()),
+            amount: credit.filter(|credit| credit.has_money()).map(|credit| Decimal(credit.amount.0)),
             sent: (!sent.is_empty()).then(|| sent.iter().map(one_sent).collect()),
         })
     }

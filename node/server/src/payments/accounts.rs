@@ -21,6 +21,9 @@ use std::time::Duration;
 /// Maximum number of incoming payments in an answer.
 const INCOMING_MAX: usize = 100;
 
+/// Maximum number of rows that one call reads to find out which payments have used its seqs.
+pub(super) const HISTORY_READS_MAX: usize = 32_768;
+
 /// The accounts of this shard.
 pub(crate) struct Accounts {
     pub(crate) node: Node,
@@ -148,6 +151,7 @@ impl Accounts {
             stage: stage(&row),
             memo: HexBytes(row.memo),
             returned: row.returned.then_some(true),
+            refusal: row.refusal.map(|(kind, text)| schema::Refusal { kind, text }),
             collected: row.collected.then_some(true),
             epoch: Some(Decimal(row.epoch.0)),
             cursor: hex::encode(key),
@@ -157,37 +161,44 @@ impl Accounts {
     }
 
     /// The payment at an old slot, from the payer's history; `None` if that was deleted.
+    pub(crate) fn paid_at(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<PaymentId> {
+        let key = archive::paid_key(&slot.payer, self.last_paid_in(slot, reads)?, slot.seq);
+        let reader = self.node.committed();
+        let value = reader.get(Column::History, &key)?;
+        HistoryReader::new(&reader).entry(&key, &value).map(|row| row.id)
+    }
+
+    /// The epoch of the payer's last payment up to a slot, or 0 if its history has none. `None` if `reads` are used up.
     ///
     /// An account's payments are in cuts in the order of their seqs, so a binary search finds the cut. It takes some
     /// twenty reads, and one more for each epoch on the way in which the account only received payments. Each takes one
     /// of `reads`.
-    pub(crate) fn paid_at(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<PaymentId> {
+    pub(super) fn last_paid_in(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<Epoch> {
         let (reader, payer) = (self.node.committed(), slot.payer);
-        // Epoch and seq of the first payment from `epoch` on.
-        let mut first_from = |mut epoch: u64| {
-            loop {
+        // Epoch and seq of the first payment from `epoch` on, unless that comes at `end` or later.
+        let mut first_from = |mut epoch: u64, end: u64| {
+            while epoch < end {
                 reads.next()?;
                 let from = archive::paid_key(&payer, Epoch(epoch), Seq(0));
                 let rows = reader.range(Column::History, &payer.0, &from, 1);
                 let Some((found, is_out, number)) = rows.first().and_then(|(key, _)| archive::read_history_key(key))
                 else {
-                    return Some((u64::MAX, u64::MAX));
+                    break;
                 };
                 if is_out {
                     return Some((found.0, number));
                 }
                 epoch = found.0.saturating_add(1);
             }
+            Some((u64::MAX, u64::MAX))
         };
-        let (mut low, mut high) = (0u64, self.node.handle.status().epoch.saturating_add(1));
+        let (mut low, mut high) = (0u64, self.node.handle.status().epoch.saturating_add(2));
         while high.saturating_sub(low) > 1 {
             let middle = low.midpoint(high);
-            if first_from(middle)?.1 <= slot.seq.0 { low = middle } else { high = middle }
+            let (epoch, seq) = first_from(middle, high)?;
+            if seq <= slot.seq.0 && epoch < u64::MAX { low = epoch } else { high = middle }
         }
-        let (epoch, _) = first_from(low)?;
-        let key = archive::paid_key(&payer, Epoch(epoch), slot.seq);
-        let value = reader.get(Column::History, &key)?;
-        HistoryReader::new(&reader).entry(&key, &value).map(|row| row.id)
+        Some(Epoch(low))
     }
 
     /// Waits until the histories include all decided cuts: a fraction of a second at most. Returns the newest cut that they include.
@@ -217,7 +228,7 @@ impl Accounts {
         let mut found: BTreeMap<_, _> = asked.await.unwrap_or_default();
         let reader = self.node.committed();
         let open: Vec<PaymentId> = ids.into_iter().filter(|id| !found.contains_key(id)).collect();
-        let stored = open.iter().filter_map(|id| Some((*id, archive::credited(&reader, id)?.2)));
+        let stored = open.iter().filter_map(|id| Some((*id, archive::credited(&reader, id)?)));
         reading(open.len(), || found.extend(stored));
         found
     }

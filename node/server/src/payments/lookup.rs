@@ -15,7 +15,7 @@ use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::{Reject, archive};
 use smt_ledger::history::{SeqProof, StoredHistory};
 use smt_replica::peers::forwarded::CREDITED;
-use smt_types::{Canonical as _, Digest, Epoch, PaymentId, SignedPayment};
+use smt_types::{Canonical as _, Digest, Epoch, PaymentId, SignedPayment, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -38,6 +38,10 @@ pub(crate) enum Search {
     EachShard,
     /// Also every connected replica, if the first ones have deleted old payments or never had them.
     EveryReplica,
+}
+
+fn no_seq_proof() -> RpcError {
+    RpcError::new(ErrorKind::Pruned, "this node has deleted data needed to prove what took the seq")
 }
 
 /// Finds payments.
@@ -124,20 +128,23 @@ impl Lookup {
             self.transaction(&id).await?;
             return Err(RpcError::new(ErrorKind::NotYet, "no cut has settled the payment's slot yet"));
         };
+        let batch = tokio::task::block_in_place(|| archive::batch(&self.node.committed(), &batch));
+        let slot = batch.and_then(|(batch, _)| Some(batch.payments.get(usize::from(index))?.payment.slot()));
+        self.prove_slot(slot.ok_or_else(no_seq_proof)?, taken).await
+    }
+
+    /// Proves what took a slot, which the cut of the epoch `taken` has decided.
+    pub(super) async fn prove_slot(&self, slot: Slot, taken: Epoch) -> Result<schema::SeqProof, RpcError> {
         let (certified, parts) = self.node.at_certified(move |replica| Some(replica.ledger().parts())).await?;
         let header = &certified.header;
         let prove = || {
             let reader = self.node.committed();
-            let (batch, _) = archive::batch(&reader, &batch)?;
-            let slot = batch.payments.get(usize::from(index))?.payment.slot();
             let history = StoredHistory::new(&reader, header.epoch);
             let proof = SeqProof { parts, slot: self.paths.transactions_of(taken)?.prove(&slot, &history).ok()? };
             // Rows may be missing if this node has not executed the epoch itself.
             proof.verify(header, &slot).is_ok().then_some(proof)
         };
-        let missing =
-            || RpcError::new(ErrorKind::Pruned, "this node has deleted data needed to prove what took the seq");
-        let proof = tokio::task::block_in_place(prove).ok_or_else(missing)?;
+        let proof = tokio::task::block_in_place(prove).ok_or_else(no_seq_proof)?;
         Ok(schema::SeqProof {
             shard: header.shard.into(),
             epoch: Decimal(header.epoch.0),

@@ -103,7 +103,7 @@ impl Receipts {
     }
 
     /// Receipts of final payments. If this replica was offline and lacks signatures, asks other replicas of the shard.
-    async fn receipts_here_or_near(&self, wanted: &[Wanted]) -> Vec<Result<Receipt, RpcError>> {
+    pub(super) async fn receipts_here_or_near(&self, wanted: &[Wanted]) -> Vec<Result<Receipt, RpcError>> {
         let mut receipts = self.receipts(wanted).await;
         for (node, _) in self.node.view.peer_book.of_shard(self.node.id().shard) {
             let is_lacking = |receipt: &Result<Receipt, RpcError>| {

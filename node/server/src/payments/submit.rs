@@ -1,7 +1,7 @@
 //! Submits payments in their home shard and waits for them. A call has one submission, one watch and one reading of
 //! receipts for all its payments.
 
-use super::accounts::Accounts;
+use super::accounts::{Accounts, HISTORY_READS_MAX};
 use crate::context;
 use crate::convert::{refusal, reject, stage_of};
 use crate::node::{self, Node};
@@ -18,9 +18,6 @@ use smt_replica::watches::{Failure, Progress, Reached, SubmitError};
 use smt_types::{Canonical, PaymentId, Slot};
 use std::cell::LazyCell;
 use std::sync::Arc;
-
-/// Maximum number of rows that one call reads to find out which payments have used its seqs.
-const HISTORY_READS_MAX: usize = 32_768;
 
 /// Takes the payments of this shard.
 pub(crate) struct Gateway {

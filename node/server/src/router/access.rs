@@ -137,6 +137,11 @@ impl Redact for schema::Operations {
 impl Redact for schema::Replayed {
     /// The ledger lists only the entries of the operation's own object.
     fn redact(&mut self, node: &Node) -> Result<(), RpcError> {
+        // The fuel is that of the whole operation, and would show what other owners' objects have done in it.
+        if self.operation.origin == schema::Origin::Call {
+            let text = "this network is closed, so replay the operation at the object where it began";
+            return Err(RpcError::new(ErrorKind::AccessDenied, text));
+        }
         self.operation.redact(node)
     }
 }
@@ -172,6 +177,8 @@ impl Redact for schema::ObjectInfo {
             object,
             upgrade_error,
             schedule_error,
+            failed_replies,
+            pending: _,
             description: _,
             balance: _,
             scheduled: _,
@@ -181,7 +188,7 @@ impl Redact for schema::ObjectInfo {
             upgrade: _,
         } = self;
         if !is_viewers(node, object) {
-            (*upgrade_error, *schedule_error) = (None, None);
+            (*upgrade_error, *schedule_error, *failed_replies) = (None, None, None);
         }
         Ok(())
     }

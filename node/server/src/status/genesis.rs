@@ -35,6 +35,7 @@ impl GenesisFile {
             address_prefix: self.node.view.hrp().as_str().to_owned(),
             level: genesis.level,
             supply: Decimal(u128::from(network.supply.0)),
+            currency: genesis.currency.map(|currency| currency.to_string()),
             shards: shards.filter_map(|shard| Some(listed(network.committee(shard)?))).collect(),
             file_digest: (*file_digest).into(),
             root: Hex32(*network.genesis_root(ShardAddress::ROOT).unwrap_or_default().as_bytes()),

@@ -1,11 +1,15 @@
-//! Topic `answer`: one task runs a getter for all its watchers, and again when something changes that it has read.
+//! Topic `answer`: one task runs a getter for all its watchers, and again when something changes that it has read. Another task
+//! for each connection and object sends the answers [`together`].
 
-use crate::context::Context;
+mod together;
+
+use crate::context::{self, Context};
 use crate::feeds::Feeds;
 use crate::forwarder::{Forwarder, Request};
 use crate::getters::{self, Turn};
 use crate::live::Query;
-use crate::live::watches::{Watch, Watcher, Watches};
+use crate::live::groups::{Groups, Member};
+use crate::live::watches::{Run, Watch, Watcher, Watches};
 use crate::node::Node;
 use crate::objects::{Objects, answer_of};
 use crate::router::Router;
@@ -18,7 +22,7 @@ use smt_replica::peers::forwarded::{EVALUATE, Evaluation};
 use smt_types::log::position_of;
 use smt_types::patch;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::oneshot;
 use tokio::time::sleep;
@@ -45,11 +49,11 @@ const COMPARED_AT_ONCE_BYTES: usize = 16 << 10;
 /// The memory of a watch beside its arguments, answer and keys, about.
 const WATCH_BYTES: usize = 2 << 10;
 
-/// The number of the next watch's first answer. Watches count far apart, so a watcher that moves never gets a patch for another's answer.
-static FIRST_VERSION: AtomicU64 = AtomicU64::new(0);
+/// The memory of a subscription's share in its group, about.
+const MEMBER_BYTES: usize = 1 << 10;
 
 /// One run of a getter, on any node.
-struct Run {
+struct Found {
     ordinal: u64,
     outcome: Result<Vec<u8>, RpcError>,
     reads: ReadSet,
@@ -64,6 +68,7 @@ pub(super) struct Answers {
     objects: Arc<Objects>,
     feeds: Arc<Feeds>,
     watches: Watches,
+    groups: Groups,
     /// How often a watch has looked for a new answer.
     pub(super) runs: AtomicUsize,
 }
@@ -72,14 +77,27 @@ impl Answers {
     pub(super) fn new(router: &Router) -> Answers {
         let (node, forwarder) = (router.node.clone(), router.forwarder.clone());
         let (objects, feeds) = (router.objects.clone(), router.feeds.clone());
-        Answers { node, forwarder, objects, feeds, watches: Watches::default(), runs: 0.into() }
+        Answers {
+            node,
+            forwarder,
+            objects,
+            feeds,
+            watches: Watches::default(),
+            groups: Groups::default(),
+            runs: 0.into(),
+        }
     }
 
     /// Sends the answer of a getter, and again whenever it has changed.
     pub(super) async fn follow_answer(self: Arc<Self>, query: Query, sink: EventSink) -> Result<(), RpcError> {
-        let Some(_arguments) = sink.hold(query.arguments.len()) else { return Ok(()) };
+        let Some(_arguments) = sink.hold(query.arguments.len().saturating_add(MEMBER_BYTES)) else { return Ok(()) };
+        let membership = self.groups.join(Query { caller: query.caller, ..query.anonymous() }, sink, |group| {
+            let (answers, context) = (self.clone(), Context { payer: context::payer(), ..Context::default() });
+            let serve = async move { group.ended.run_until_cancelled(answers.serve_group(&group)).await };
+            tokio::spawn(context.scope(serve));
+        });
         let (dismissal, mut dismissed) = oneshot::channel();
-        let shared = self.join_watch(query.anonymous(), sink.clone(), query.caller.map(|_| dismissal));
+        let shared = self.join_watch(query.anonymous(), membership.1.clone(), query.caller.map(|_| dismissal));
         let is_dismissed = tokio::select! {
             Ok(()) = &mut dismissed => true,
             // It also ends when all its watchers were dismissed.
@@ -87,7 +105,7 @@ impl Answers {
         };
         drop(shared);
         if is_dismissed {
-            self.join_watch(query, sink, None).watch.ended.cancelled().await;
+            self.join_watch(query, membership.1.clone(), None).watch.ended.cancelled().await;
         }
         // The client learns the cause when it subscribes again.
         Err(RpcError::new(ErrorKind::Behind, "the getter can no longer be followed"))
@@ -97,10 +115,10 @@ impl Answers {
     fn join_watch(
         self: &Arc<Self>,
         query: Query,
-        sink: EventSink,
+        member: Arc<Member>,
         dismissal: Option<oneshot::Sender<()>>,
     ) -> Watcher<'_> {
-        let watcher = self.watches.join(query, sink, dismissal);
+        let watcher = self.watches.join(query, member, dismissal);
         if watcher.is_first() {
             let (answers, watch) = (self.clone(), watcher.watch.clone());
             let guard = watch.ended.clone().drop_guard();
@@ -115,7 +133,8 @@ impl Answers {
     }
 
     async fn serve_watch(self: &Arc<Self>, watch: &Watch) -> Result<(), RpcError> {
-        let (mut last, mut served, mut after) = (None::<Arc<Version>>, 0, 0);
+        // A waiter lasts until the next run has ended, because groups learn from it that the last answer still holds.
+        let (mut last, mut waiter, mut after) = (None::<Arc<Version>>, None, 0);
         // A watcher that has used up its own limits must not hold up the others, so the next one pays instead.
         let mut refused = Vec::new();
         loop {
@@ -130,7 +149,8 @@ impl Answers {
             self.runs.fetch_add(1, Ordering::Relaxed);
             // The run is boxed, so that the task is small while it is idle.
             let run = Box::pin(context.clone().scope(self.run_getter(&watch.query, after)));
-            let Run { ordinal, outcome, reads, has_read_caller, pause } = match context.payer.clone().meter(run).await {
+            let Found { ordinal, outcome, reads, has_read_caller, pause } = match context.payer.clone().meter(run).await
+            {
                 Err(error) if BUSY.contains(&error.kind) => {
                     refused.push(context.payer);
                     if refused.len() >= REFUSED_MAX {
@@ -144,19 +164,17 @@ impl Answers {
             if has_read_caller {
                 watch.dismiss_logged_in();
             }
-            let waiter = self.feeds.await_change(&watch.query.object, position_of(ordinal).0, &reads);
-            // The patch is at most as long as the answer.
-            let bytes = outcome.as_ref().map_or_else(|error| error.message.len(), Vec::len).saturating_mul(2);
-            watch.charge(bytes.saturating_add(reads.bytes()).saturating_add(WATCH_BYTES));
-            let (version, first) = match last {
+            let version = match last {
                 Some(last) if is_same(&last.outcome, &outcome) => {
                     drop(outcome);
-                    (last, served)
+                    last
                 }
-                last => (Arc::new(context.scope(next_version(&watch.query, last, outcome)).await), 0),
+                last => Arc::new(context.scope(next_version(&watch.query, last, outcome)).await),
             };
-            watch.send(first..joined, ordinal, &version);
-            (last, served, after) = (Some(version), joined, ordinal);
+            watch.charge(version.bytes().saturating_add(reads.bytes()).saturating_add(WATCH_BYTES));
+            let waiter = waiter.insert(self.feeds.await_change(&watch.query.object, position_of(ordinal).0, &reads));
+            watch.offer(joined, &Arc::new(Run { ordinal, version: version.clone(), probe: waiter.probe() }));
+            (last, after) = (Some(version), ordinal);
             tokio::select! {
                 changed = waiter.changed() => changed.map(drop)?,
                 () = watch.joined.notified() => {}
@@ -169,13 +187,13 @@ impl Answers {
     }
 
     /// `after`: the ordinal of the previous run. Another replica may answer this time, and be behind it.
-    async fn run_getter(&self, query: &Arc<Query>, after: u64) -> Result<Run, RpcError> {
+    async fn run_getter(&self, query: &Arc<Query>, after: u64) -> Result<Found, RpcError> {
         let shard = query.object.shard(self.node.level());
         if self.node.is_replica_of(shard) {
             let (ordinal, queried) = self.objects.query(query.clone()).await?;
-            let outcome = answer_of(&queried, ordinal);
+            let outcome = answer_of(&queried, ordinal, query.caller);
             let pause = Duration::from_micros(queried.fuel / FUEL_PER_US);
-            return Ok(Run {
+            return Ok(Found {
                 ordinal,
                 outcome,
                 reads: queried.reads.clone(),
@@ -193,7 +211,7 @@ impl Answers {
         let Evaluation { ordinal, outcome, reads, has_read_caller } =
             self.forwarder.ask_shard(shard, &Request::query(EVALUATE, &read)).await?;
         let reads = ReadSet::new(reads.into_iter().map(|(first, last)| (first.0, last.0)).collect());
-        Ok(Run { ordinal, outcome: outcome.map(|answer| answer.0), reads, has_read_caller, pause: REMOTE_PAUSE })
+        Ok(Found { ordinal, outcome: outcome.map(|answer| answer.0), reads, has_read_caller, pause: REMOTE_PAUSE })
     }
 }
 
@@ -205,9 +223,7 @@ fn is_same(old: &Result<Vec<u8>, RpcError>, new: &Result<Vec<u8>, RpcError>) -> 
 }
 
 async fn next_version(query: &Query, last: Option<Arc<Version>>, outcome: Result<Vec<u8>, RpcError>) -> Version {
-    let Some(last) = last else {
-        return Version { number: FIRST_VERSION.fetch_add(1 << 32, Ordering::Relaxed), outcome, patch: None };
-    };
+    let Some(last) = last else { return Version::new(outcome) };
     let patch = match (&last.outcome, &outcome) {
         (Ok(old), Ok(new)) if old.len().max(new.len()) <= COMPARED_AT_ONCE_BYTES => Some(patch::between(old, new)),
         (Ok(old), Ok(new)) => {
@@ -216,5 +232,5 @@ async fn next_version(query: &Query, last: Option<Arc<Version>>, outcome: Result
         }
         _ => None,
     };
-    Version { number: last.number.wrapping_add(1), outcome, patch }
+    Version { patch: patch.map(|patch| (last.number, patch)), ..Version::new(outcome) }
 }

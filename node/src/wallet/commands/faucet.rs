@@ -7,7 +7,8 @@ use smt_api::error::ErrorKind;
 use smt_api::schema::{self, TIMEOUT_MS_MAX, WaitFor};
 use smt_api::wire::Decimal;
 use smt_base::output::{Exit, Failure, Report, say};
-use smt_types::NetworkKind;
+use smt_types::{Digest, NetworkKind, PaymentId};
+use smt_wallet::IntoFailure as _;
 use smt_wallet::names::{self, Named, NetworkName};
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
@@ -21,7 +22,8 @@ const MAY_HAVE_PAID: [&str; 2] = [ErrorKind::Timeout.word(), "unreachable"];
 
 pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failure> {
     let network = context.network(None)?;
-    let address = network.show(&account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?);
+    let payee = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
+    let address = network.show(&payee);
     let faucet = find(&context.remote, &network)?;
     let before = balance_of(&context.remote, &address)?;
     let patience = Duration::from_secs(flags.timeout.into());
@@ -39,6 +41,14 @@ pub(super) fn faucet(context: &Context, flags: &Faucet) -> Result<Report, Failur
         Err(failure) if MAY_HAVE_PAID.contains(&failure.kind.as_str()) => None,
         Err(failure) => return Err(failure),
     };
+    // An object may refuse the money or pass it on, so its balance does not show the outcome.
+    if let Some(id) = id.filter(|_| payee.is_object()) {
+        let left = patience.saturating_sub(started.elapsed());
+        let reply = context.remote.reply(&network, PaymentId(Digest(id.0)), payee, left)?;
+        let json = json!({ "address": address, "id": id });
+        let accepted = Report::new(format!("{address} has accepted the faucet's payment"), json);
+        return reply.refusal.map_or(Ok(accepted), |refusal| Err(refusal.into_failure()));
+    }
     // Later commands use this node, which may be a little behind the faucet's.
     loop {
         let balance = balance_of(&context.remote, &address).unwrap_or(before);

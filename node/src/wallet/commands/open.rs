@@ -3,7 +3,7 @@
 use super::{Context, account_or_only_key, memo_text};
 use crate::wallet::cli::{Finish, Open};
 use serde_json::{Map, Value, json};
-use smt_base::output::{Exit, Failure, Report, Reported};
+use smt_base::output::{Exit, Failure, Report, Reported, one_line};
 use smt_client::journal::Entry;
 use smt_client::send::{Patience, Progress, SendError};
 use smt_wallet::network::Network;
@@ -33,11 +33,18 @@ pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failur
         let (outcome, text) = match &sent {
             Ok(_) => ("paid", "paid; receipt verified".to_owned()),
             Err(error @ SendError::Dead { .. }) => ("void", format!("not paid: {error}")),
+            Err(SendError::Returned { refusal, .. }) => (
+                "refused",
+                one_line(&format!("refused, so the amount comes back: {} ({})", refusal.text, refusal.kind)),
+            ),
             Err(error) => ("unknown", format!("still open: {error}")),
         };
-        ended.extend(matches!(sent, Ok(_) | Err(SendError::Dead { .. })).then_some(entry.seq()));
+        ended.extend(sent.as_ref().map_or_else(SendError::settled, |_| Some(entry.seq())));
         lines.push(format!("{}\n  {text}", line(&network, &entry)));
         let mut fields = fields(&network, &entry);
+        if let Err(SendError::Returned { refusal, .. }) = &sent {
+            fields.insert("refusal".into(), json!({ "kind": refusal.kind, "text": refusal.text }));
+        }
         let receipt = sent.ok().and_then(|sent| sent.paid).map(|paid| hex::encode(paid.receipt));
         fields.extend([("outcome".into(), outcome.into()), ("receipt".into(), receipt.into())]);
         payments.push(fields);

@@ -18,7 +18,7 @@ use smt_types::{Address, Amount, Bounded, Canonical, NetworkId, NetworkKind, Pay
 use smt_wallet::keystore::KeyName;
 use smt_wallet::network::{Network, NetworkError};
 use smt_wallet::remote::Remote;
-use smt_wallet::secret::PassphraseSource;
+use smt_wallet::secret::{PassphraseSource, Seed};
 use smt_wallet::send::{Sender, resumed};
 use smt_wallet::{IntoFailure, ReportedPayments};
 use std::path::Path;
@@ -54,16 +54,17 @@ fn all_of(context: &Context, network: &Network, payer: &Address) -> Result<Amoun
     Ok(balance.checked_sub(network.fee()).unwrap_or_default().max(Amount(1)))
 }
 
-pub(super) fn patience(until: &Until) -> Patience {
-    let seconds = until.timeout.unwrap_or(if until.wait == Wait::Proven { 300 } else { 30 });
-    Patience::new(until.wait.into(), Duration::from_secs(seconds.into()))
+fn patience(until: &Until, payee: &Address) -> Patience {
+    let wait = until.wait.unwrap_or(if payee.is_object() { Wait::Credited } else { Wait::Final });
+    let seconds = until.timeout.unwrap_or(if wait == Wait::Proven { 300 } else { 30 });
+    Patience::new(wait.into(), Duration::from_secs(seconds.into()))
 }
 
 /// Polls until a proof covers the payment.
 fn until_proven(context: &Context, until: &Until, patience: Patience, sent: Sent) -> Result<Sent, SendError> {
     let (seq, id) = (sent.entry.seq(), sent.entry.id());
     let mut stage = sent.stage;
-    while until.wait == Wait::Proven && stage != Progress::Proven {
+    while until.wait == Some(Wait::Proven) && stage != Progress::Proven {
         if patience.left().is_zero() {
             let cause = Box::new(smt_client::Error::new("timeout", "no proof covers the payment yet"));
             return Err(SendError::Unfinished { seq, id, stage: Some(stage), waits: None, cause });
@@ -92,8 +93,9 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
         (Sum::All, None) => all_of(context, &network, &key.public().address())?,
     };
     let request = request(&flags.what, payee, amount, flags.once.again, flags.seq);
-    let request = Request { idempotency_key: flags.once.idempotency_key.clone(), ..request };
-    let patience = patience(&flags.until);
+    let idempotency_period = Duration::from_secs(flags.once.idempotency_period);
+    let request = Request { idempotency_key: flags.once.idempotency_key.clone(), idempotency_period, ..request };
+    let patience = patience(&flags.until, &payee);
     let reserve = |name| smt_private::reserve_key(&network, &seed, name, patience.left());
     let reservation = request.idempotency_key.as_deref().filter(|_| earlier.is_none()).map(reserve).transpose()?;
     let sent = sender.send(&key, &request, patience);
@@ -101,10 +103,22 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)))
 }
 
-/// Sends a payment for another command, and waits until it is final. Until the caller notes the report, an equal request continues this payment.
-pub(crate) fn pay(network: &Network, remote: &Remote, key: &SecretKey, request: &Request) -> Result<Report, Failure> {
+/// Pays an object for another command, and returns the report with the object's verified answer. Until the caller notes the report or the
+/// refusal, an equal request continues this payment.
+pub(crate) fn pay(
+    network: &Network,
+    remote: &Remote,
+    key: &SecretKey,
+    request: &Request,
+    timeout: Duration,
+) -> Result<(Report, Vec<u8>), Failure> {
     let sender = Sender::new(remote, network, key.public().address()).telling(on_resend);
-    told(&sender, sender.send(key, request, Patience::new(Progress::Final, Duration::from_secs(30))))
+    let is_new = |name: &&str| !sender.journal.by_key(name).is_ok_and(|earlier| earlier.is_some());
+    let reserve = |name| smt_private::reserve_key(network, &Seed::new(*key.seed()), name, timeout);
+    let _reservation = request.idempotency_key.as_deref().filter(is_new).map(reserve).transpose()?;
+    let sent = sender.send(key, request, Patience::new(Progress::Credited, timeout));
+    let answer = sent.as_ref().ok().and_then(|sent| sent.paid.as_ref()?.answer.clone());
+    Ok((told(&sender, sent)?, answer.unwrap_or_default()))
 }
 
 fn on_resend(seq: Seq, id: PaymentId) {
@@ -118,7 +132,7 @@ pub(super) fn submit(context: &Context, flags: &Submit) -> Result<Report, Failur
         return Err(NetworkError::Number { found: network.id(), wanted: signed.payment.network }.into());
     }
     let sender = Sender::new(&context.remote, &network, signed.payment.payer.address());
-    let patience = patience(&flags.until);
+    let patience = patience(&flags.until, &signed.payment.payee);
     let sent = sender.submit(&signed, patience);
     told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)))
 }
@@ -128,8 +142,8 @@ pub(super) fn told(sender: &Sender<'_>, outcome: Result<Sent, SendError>) -> Res
     match outcome {
         Ok(sent) => Ok(paid(sender, &sent)),
         Err(error) => {
-            // Only a dead payment has an outcome; with others, the same command continues.
-            let dead = if let SendError::Dead { seq, .. } = &error { Some(*seq) } else { None };
+            // Unless the payment is settled, the same command continues it.
+            let settled = error.settled();
             let seq = match &error {
                 SendError::Unfinished { seq, .. } => Some(*seq),
                 _ => None,
@@ -137,9 +151,11 @@ pub(super) fn told(sender: &Sender<'_>, outcome: Result<Sent, SendError>) -> Res
             let mut failure = error.into_failure();
             if let Some(seq) = seq {
                 let is_paid = sender.journal.state(seq).map_err(IntoFailure::into_failure)? == State::Paid;
-                failure = failure.with("paid", is_paid);
+                let entry = sender.journal.entry(seq).map_err(IntoFailure::into_failure)?;
+                let may_return = is_paid && entry.is_some_and(|entry| entry.signed.payment.payee.is_object());
+                failure = failure.with("paid", (!may_return).then_some(is_paid));
             }
-            failure.reported = dead.map(|seq| Box::new(ReportedPayments(sender.journal.clone(), vec![seq])) as _);
+            failure.reported = settled.map(|seq| Box::new(ReportedPayments(sender.journal.clone(), vec![seq])) as _);
             Err(failure)
         }
     }
@@ -151,12 +167,21 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
     let (id, payee) = (payment.id(), network.show(&payment.payee));
     let (is_paid, epoch) = (sent.paid.is_some(), sent.paid.as_ref().map(|paid| paid.epoch));
     let stage = sent.stage.word();
+    let (answer, reply_receipt) =
+        sent.paid.as_ref().map_or((None, None), |paid| (paid.answer.as_ref(), paid.reply_receipt.as_ref()));
+    let may_return = is_paid && payment.payee.is_object() && answer.is_none();
     let mut human = if is_paid {
         let epoch = epoch.map(|epoch| format!(" in epoch {epoch}")).unwrap_or_default();
-        // The receipt proves only `final`.
-        let more =
-            if sent.stage == Progress::Final { String::new() } else { format!("\n{stage}, according to the node") };
-        format!("paid {} to {payee}\nfinal{epoch}; receipt verified{more}", payment.amount)
+        let (verb, more) = match sent.stage {
+            _ if may_return => {
+                ("sent", format!("\nthe object may still refuse it: see `smt-node wallet receipt {id} --outcome`"))
+            }
+            Progress::Final => ("paid", String::new()),
+            Progress::Credited if answer.is_some() => ("paid", "\naccepted by the object; receipt verified".into()),
+            // No receipt proves these stages.
+            _ => ("paid", format!("\n{stage}, according to the node")),
+        };
+        format!("{verb} {} to {payee}\nfinal{epoch}; receipt verified{more}", payment.amount)
     } else {
         format!("{stage}: {} to {payee}\nnot yet paid: wait for final", payment.amount)
     };
@@ -178,12 +203,13 @@ pub(super) fn paid(sender: &Sender<'_>, sent: &Sent) -> Report {
         .map(|(seq, id, state)| json!({ "seq": seq.to_string(), "id": id.to_string(), "stage": word(state) }))
         .collect();
     let json = json!({
-        "id": id.to_string(), "stage": stage, "paid": is_paid, "seq": payment.seq.to_string(),
+        "id": id.to_string(), "stage": stage, "paid": (!may_return).then_some(is_paid), "seq": payment.seq.to_string(),
         "payer": network.show(&payment.payer.address()), "payee": payee, "amount": payment.amount.to_string(),
         "fee": network.fee().to_string(),
         "memo": hex::encode(&*payment.memo), "epoch": epoch.map(|epoch| epoch.to_string()),
         "receipt": sent.paid.as_ref().map(|paid| hex::encode(&paid.receipt)), "resumed": sent.resumed, "resent": resent,
         "idempotency_key": sent.entry.key, "trust": trust.map(Trust::as_str),
+        "answer": answer.map(hex::encode), "reply_receipt": reply_receipt.map(hex::encode),
     });
     Report { human, json, reported: Some(Box::new(ReportedPayments(sender.journal.clone(), vec![payment.seq]))) }
 }

@@ -14,13 +14,17 @@ use std::time::Duration;
 
 pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failure> {
     let (node, seed) = (node(context, flags.timeout)?, payer_seed(context, &flags.payer)?);
-    let Once { idempotency_key, again } = &flags.once;
-    let deposit = Deposit { amount: flags.amount.amount(), idempotency_key: idempotency_key.clone(), again: *again };
+    let deposit = Deposit {
+        amount: flags.amount.amount(),
+        idempotency_key: flags.once.idempotency_key.clone(),
+        idempotency_period: Duration::from_secs(flags.once.idempotency_period),
+        again: flags.once.again,
+    };
     smt_private::shield(&node, &chosen(context, &node)?, &seed, &deposit)
 }
 
 pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
-    if flags.seq.is_some() || flags.until.wait == Wait::Proven {
+    if flags.seq.is_some() || flags.until.wait == Some(Wait::Proven) {
         return Err(Failure::text(Exit::Usage, "usage", "a private payment takes neither --seq nor --wait proven"));
     }
     let timeout = flags.until.timeout.map_or(Timeout::USUAL, |seconds| Timeout { seconds });

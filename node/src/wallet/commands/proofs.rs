@@ -1,28 +1,55 @@
 //! Receipts, the genesis, and forgetting a network.
 
-use super::{Context, memo_text, read_input, write_out};
+use super::{Context, account_of, cbor_text, memo_text, read_input, write_out};
 use crate::wallet::cli::{FetchGenesis, FetchReceipt, Forget, VerifyReceipt};
-use serde_json::json;
-use smt_api::methods::GetReceipt;
-use smt_api::schema::{ById, Stage};
-use smt_base::output::{Exit, Failure, Report};
+use serde_json::{Value, json};
+use smt_api::methods::{GetHistoryReceipt, GetReceipt};
+use smt_api::schema::{ById, RecordQuery, Stage};
+use smt_base::output::{Exit, Failure, Report, lines};
+use smt_types::address::Hrp;
+use smt_types::credit::{Content, Credit};
 use smt_types::genesis::MAX_GENESIS_BYTES;
+use smt_types::proof::{HistoryReceipt, MAX_HISTORY_RECEIPT_BYTES, RanOperation, Record};
 use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
-use smt_types::{Canonical, Digest, Genesis, NetworkId, PaymentId};
+use smt_types::{Canonical, Digest, Genesis, NetworkId, PaymentId, ShardAddress};
 use smt_wallet::IntoFailure;
 use smt_wallet::network::{self, Network};
+use std::time::Duration;
+
+/// Longest wait for an object's reply.
+const REPLY_PATIENCE: Duration = Duration::from_secs(30);
 
 pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report, Failure> {
     let network = context.network(None)?;
     let id = PaymentId(flags.id);
+    let confused =
+        |found| Failure::text(Exit::Failed, "confused_endpoint", format!("the endpoint sent the receipt of {found}"));
+    if let Some(name) = &flags.at {
+        let address = account_of(&context.dir, network.hrp(), name)?;
+        let query = RecordQuery { id: id.into(), address: network.show(&address).into() };
+        let bytes = context.remote.call::<GetHistoryReceipt>(&query)?.receipt.0;
+        let (report, (found, shard)) = verified_record(&network, &bytes)?;
+        if found != flags.id || !shard.contains(&address) {
+            return Err(confused(format!("{found} in shard {shard}")));
+        }
+        return write_out(flags.out.as_deref(), &bytes, report);
+    }
     let bytes = context.remote.call::<GetReceipt>(&ById { id: id.into() })?.receipt.0;
     let (_, shown) = network.verify(&bytes).map_err(IntoFailure::into_failure)?;
     if shown.id() != id {
-        return Err(Failure::text(
-            Exit::Failed,
-            "confused_endpoint",
-            format!("the endpoint sent the receipt of payment {}", shown.id()),
-        ));
+        return Err(confused(format!("payment {}", shown.id())));
+    }
+    if flags.outcome {
+        let payee = shown.payment().payment.payee;
+        if !payee.is_object() {
+            return Err(Failure::text(
+                Exit::Usage,
+                "usage",
+                "the payee is a key, which never replies: leave out --outcome",
+            ));
+        }
+        let bytes = context.remote.reply(&network, id, payee, REPLY_PATIENCE)?.receipt;
+        return write_out(flags.out.as_deref(), &bytes, verified_record(&network, &bytes)?.0);
     }
     let report = verified(network.genesis(), network.hash(), &shown, &bytes);
     write_out(flags.out.as_deref(), &bytes, report)
@@ -33,14 +60,19 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
 /// # Errors
 /// [`Failure`] with the reason.
 pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
-    let bytes = read_input(&flags.file, MAX_RECEIPT_BYTES)?;
+    let bytes = read_input(&flags.file, MAX_RECEIPT_BYTES.max(MAX_HISTORY_RECEIPT_BYTES))?;
     let network = match (&flags.genesis, flags.genesis_hash) {
         (Some(path), wanted) => {
             let (genesis, hash) = network::read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, wanted)?;
             smt_client::Network::trusted(genesis, hash)
         }
-        (None, hash) => smt_client::Network::clone(&*flags.choice.pinned(hash, "give --genesis FILE")?),
+        (None, hash) => {
+            smt_client::Network::clone(&*flags.choice.pinned(hash, "give --genesis FILE or --genesis-hash HASH")?)
+        }
     };
+    if HistoryReceipt::is_one(&bytes) {
+        return Ok(verified_record(&network, &bytes)?.0);
+    }
     let (_, shown) = network.verify(&bytes).map_err(IntoFailure::into_failure)?;
     Ok(verified(network.genesis(), network.hash(), &shown, &bytes))
 }
@@ -58,8 +90,12 @@ pub(super) fn verified(genesis: &Genesis, hash: Digest, shown: &FinalPayment, by
         None if since.0 > 0 => format!("\nsigned by the committee that serves from epoch {since} on"),
         None => String::new(),
     };
+    let (verb, doubt) = match payment.payee.is_object() {
+        true => ("sent", "\nthe object may have refused it: only the receipt of its reply shows that"),
+        false => ("paid", ""),
+    };
     let human = format!(
-        "verified: {payer} paid {} to {payee}{}\nfinal in epoch {}, seq {}{served}\npayment {}\nnetwork {}, genesis {hash}",
+        "verified: {payer} {verb} {} to {payee}{}{doubt}\nfinal in epoch {}, seq {}{served}\npayment {}\nnetwork {}, genesis {hash}",
         payment.amount,
         memo_text(&payment.memo),
         shown.epoch(),
@@ -68,13 +104,79 @@ pub(super) fn verified(genesis: &Genesis, hash: Digest, shown: &FinalPayment, by
         payment.network,
     );
     let json = json!({
-        "id": shown.id().to_string(), "stage": Stage::Final.word(), "paid": true, "epoch": shown.epoch().to_string(),
+        "id": shown.id().to_string(), "stage": Stage::Final.word(), "paid": doubt.is_empty().then_some(true), "epoch": shown.epoch().to_string(),
         "payer": payer, "payee": payee, "amount": payment.amount.to_string(), "seq": payment.seq.to_string(),
         "memo": hex::encode(&*payment.memo), "network": payment.network.0, "genesis_hash": hash.to_hex(),
         "committee_since": since.to_string(), "committee_until": until.map(|until| until.to_string()),
         "receipt": hex::encode(bytes),
     });
     Report::new(human, json)
+}
+
+/// Verifies a history receipt. Returns the report, and the id and shard of the record.
+fn verified_record(network: &smt_client::Network, bytes: &[u8]) -> Result<(Report, (Digest, ShardAddress)), Failure> {
+    let (receipt, record) = network.verify_record(bytes).map_err(IntoFailure::into_failure)?;
+    let (shard, epoch) = (receipt.header.shard, receipt.proof.slot.epoch);
+    let (id, (mut text, mut json)) = match &record {
+        Record::Credit(credit) => (credit.payment.0, credit_report(network.prefix(), credit, shard)),
+        Record::Operation(ran) => (ran.id.0, operation_report(network.prefix(), ran)),
+    };
+    text.push(format!("in epoch {epoch} of shard {shard}; signed in epoch {}", receipt.header.epoch));
+    text.extend([format!("id {id}"), format!("network {}, genesis {}", network.number(), network.hash())]);
+    let common = json!({
+        "id": id.to_hex(), "shard": shard.to_string(), "epoch": epoch.to_string(), "network": network.number(),
+        "genesis_hash": network.hash().to_hex(), "receipt": hex::encode(bytes),
+    });
+    json.as_object_mut().into_iter().for_each(|fields| fields.extend(common.as_object().cloned().unwrap_or_default()));
+    Ok((Report::new(lines(text), json), (id, shard)))
+}
+
+fn credit_report(hrp: Hrp, credit: &Credit, shard: ShardAddress) -> (Vec<String>, Value) {
+    let Credit { seq, amount, .. } = credit;
+    let (payer, payee) = (credit.payer.to_bech32(hrp), credit.payee.to_bech32(hrp));
+    let memo: &[u8] = if let Content::Memo(memo) = &credit.content { memo } else { &[] };
+    let outcome = credit.outcome();
+    let what = match &outcome {
+        // Unlike a reply, this has the id of one of the payer's own messages.
+        Some(_) if credit.payment == PaymentId::of_message(&credit.payer, *seq) => {
+            format!("was destroyed, and has left its balance of {amount} to {payee}")
+        }
+        Some(Ok(answer)) => format!("accepted the message of {payee} at seq {seq}, and answered {}", cbor_text(answer)),
+        Some(Err((kind, text))) => {
+            format!("refused the message of {payee} at seq {seq}, and returns {amount}: {text} ({kind})")
+        }
+        None if payer == payee => format!("collected {amount} in fees"),
+        None if credit.payee.is_object() => format!("sent {amount} to {payee}{}", memo_text(memo)),
+        None => format!("paid {amount} to {payee}{}", memo_text(memo)),
+    };
+    let has_arrived = shard.contains(&credit.payee);
+    let place = if has_arrived { "it has arrived in the payee's shard" } else { "it has left the payer's shard" };
+    // To the buyer who reads the receipt of an outcome, the payer would be the buyer.
+    let place = if outcome.is_some() && !has_arrived { "this outcome is final" } else { place };
+    let json = json!({
+        "record": "credit", "payer": payer, "payee": payee, "amount": amount.to_string(), "seq": seq.to_string(),
+        "memo": hex::encode(memo), "arrived": has_arrived, "answer": outcome.clone().and_then(Result::ok).map(hex::encode),
+        "refusal": outcome.and_then(Result::err).map(|(kind, text)| json!({ "kind": kind, "text": text })),
+    });
+    (vec![format!("verified: {payer} {what}"), place.to_owned()], json)
+}
+
+fn operation_report(hrp: Hrp, ran: &RanOperation) -> (Vec<String>, Value) {
+    let what = match &ran.outcome {
+        Ok(answer) => format!("answered {}", cbor_text(answer)),
+        Err(kind) => format!("failed ({kind})"),
+    };
+    let (mut text, mut events) = (vec![format!("verified: operation {} {what}", ran.ordinal)], Vec::new());
+    for (object, name, value) in &ran.events {
+        let object = object.to_bech32(hrp);
+        text.push(format!("event {name} of {object}: {}", cbor_text(value)));
+        events.push(json!({ "object": object, "name": name, "value": hex::encode(value) }));
+    }
+    let json = json!({
+        "record": "operation", "ordinal": ran.ordinal.to_string(), "answer": ran.outcome.as_ref().ok().map(hex::encode),
+        "error": ran.outcome.as_ref().err(), "events": events,
+    });
+    (text, json)
 }
 
 pub(super) fn genesis(context: &Context, flags: &FetchGenesis) -> Result<Report, Failure> {

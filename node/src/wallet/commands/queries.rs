@@ -1,20 +1,23 @@
 //! Balances and history.
 
-use super::{Context, account_of, account_or_only_key, memo_text};
+use super::{Context, account_of, account_or_only_key, call_text, memo_text};
 use crate::wallet::cli::{Balance, History};
 use serde_json::{Value, json};
 use smt_api::error::ErrorKind;
-use smt_api::methods::GetAccountHistory;
-use smt_api::schema::{AccountHistory, Direction, HistoryEntry, Stage};
+use smt_api::methods::{GetAccountHistory, GetObject};
+use smt_api::schema::{AccountHistory, Direction, HistoryEntry, ObjectQuery, Stage};
 use smt_api::wire::{Decimal, HexBytes};
-use smt_base::output::{Failure, Report};
+use smt_base::output::{Failure, Report, one_line};
 use smt_client::journal::State;
 use smt_client::network::ProofError;
+use smt_ledger::objects::Description;
+use smt_types::payment::read_call;
 use smt_types::receipt::MAX_RECEIPT_BYTES;
 use smt_types::{Address, Amount, Canonical, PaymentId, Receipt, Seq};
 use smt_wallet::IntoFailure;
 use smt_wallet::keystore::Keystore;
 use smt_wallet::network::Network;
+use std::collections::BTreeMap;
 
 pub(super) fn balance(context: &Context, flags: &Balance) -> Result<Report, Failure> {
     let network = context.network(None)?;
@@ -96,15 +99,24 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
             format!("-{amount} to {payee}  {known}  seq {seq}  {id}")
         })
         .collect();
+    let mut descriptions = BTreeMap::new();
     lines.extend(page.entries.iter().map(|entry| {
         if entry.collected == Some(true) {
             return format!("+{} in fees of epoch {}", entry.amount, entry.epoch.map_or(0, |epoch| epoch.0));
         }
-        let (sign, side) = match entry.direction {
-            Direction::Out => ('-', "to"),
-            Direction::In => ('+', "from"),
+        let (sign, side, payee) = match entry.direction {
+            Direction::Out => ('-', "to", &entry.counterparty.0),
+            Direction::In => ('+', "from", &text),
         };
-        let memo = memo_text(&entry.memo.0) + if entry.returned == Some(true) { "  (returned)" } else { "" };
+        let call = read_call(&entry.memo.0).and_then(|(method, arguments)| {
+            let description = descriptions.entry(payee).or_insert_with(|| description_of(context, payee));
+            Some(call_text(&description.as_ref()?.method(method)?.name, arguments))
+        });
+        let memo = match &entry.refusal {
+            Some(refusal) => one_line(&format!("  returned: {} ({})", refusal.text, refusal.kind)),
+            None if entry.returned == Some(true) => "  returned".to_owned(),
+            None => call.unwrap_or_else(|| memo_text(&entry.memo.0)),
+        };
         let stage = entry.stage.word();
         let fee = entry.fee.map(|fee| format!(" and a fee of {fee}")).unwrap_or_default();
         format!(
@@ -130,6 +142,12 @@ pub(super) fn history(context: &Context, flags: History) -> Result<Report, Failu
         lines.join("\n"),
         json!({ "address": text, "entries": page.entries, "next": page.next, "unconfirmed": open }),
     ))
+}
+
+/// What an object offers, according to the node. `None` if it has been removed.
+fn description_of(context: &Context, object: &str) -> Option<Description> {
+    let info = context.remote.call::<GetObject>(&ObjectQuery { object: object.into() }).ok()?;
+    Description::read(&info.description).ok()
 }
 
 /// This wallet's payments that are missing in the node's newest page, newest first.
@@ -196,6 +214,7 @@ fn own_payments(
             memo: HexBytes(payment.memo.to_vec()),
             cursor: String::new(),
             returned: None,
+            refusal: None,
             collected: None,
             epoch: Some(Decimal(epoch)),
         });

@@ -60,7 +60,9 @@ impl Socket {
                     let answer = self.answers.entry(frame.subscription).or_default();
                     *answer = patch::apply(answer, frame.patch).unwrap();
                     let event = json!({ "ordinal": frame.ordinal.to_string(), "answer": hex::encode(answer) });
-                    return Some(json!({ "params": { "topic": "answer", "event": event } }));
+                    let (id, more) = (frame.subscription.to_string(), frame.has_more);
+                    let params = json!({ "subscription": id, "topic": "answer", "event": event, "more": more });
+                    return Some(json!({ "params": params }));
                 }
                 _ => {}
             }

@@ -6,6 +6,9 @@ use smt_object::*;
 #[shared_object]
 pub struct Escrow {
     deals: List<Deal>,
+    /// Padding that keeps room for ten payments to objects. Such a payment removes it, and every call that stores more has to put it back.
+    /// So strangers who fill the storage with deals cannot lock the money in.
+    spare: List<Bytes>,
 }
 
 #[derive(Data)]
@@ -39,6 +42,7 @@ impl Escrow {
     pub fn open(&mut self, seller: Address, price: u64, seconds: u32) -> Result<u32> {
         ensure!(seconds <= 30 * 86_400, "too_long", "a deal lasts 30 days at most");
         let deadline = now() + u64::from(seconds) * 1000;
+        self.keep_spare();
         Ok(self.deals.push(&Deal { buyer: caller(), seller, price, deadline, stage: Stage::Open, refund: 0 }))
     }
 
@@ -47,16 +51,10 @@ impl Escrow {
     pub fn paid(&mut self, payment: Payment) -> Result<()> {
         let number = payment.memo.parse().map_err(|_| Refusal::new("no_deal", "the memo is no deal's number"))?;
         let deal = self.deal(number)?;
-        // Money comes back if the payee is an object that does not take it. What a seller refuses is refunded.
-        if payment.returned {
-            let refund = if deal.stage == Stage::Released { schedule(deal.deadline, 5, (number,)) } else { 0 };
-            // It is less than the price, by the fee.
-            self.deals.set(number, &Deal { stage: Stage::Paid, refund, price: payment.amount, ..deal });
-            return Ok(());
-        }
         ensure!(deal.stage == Stage::Open && now() < deal.deadline, "not_open", "the deal takes no money any more");
         ensure!(caller() == deal.buyer, "not_buyer", "only the buyer pays");
         ensure!(payment.amount == deal.price, "wrong_amount", "the price is {}", deal.price);
+        self.keep_spare();
         let refund = schedule(deal.deadline, 5, (number,));
         self.deals.set(number, &Deal { stage: Stage::Paid, refund, ..deal });
         Ok(())
@@ -81,9 +79,30 @@ impl Escrow {
     fn close(&mut self, number: u32, payee: Address, stage: Stage, deal: Deal) -> Result<()> {
         ensure!(deal.stage == Stage::Paid, "not_paid", "the deal holds no money");
         cancel(deal.refund);
-        pay(payee, deal.price.saturating_sub(fee()), &number.to_string());
+        let sent = pay(payee, deal.price.saturating_sub(fee()), &number.to_string());
+        // A key cannot refuse money, so only a payment to an object needs a reply, and room for it.
+        if payee.is_object() {
+            self.spare.pop();
+            sent.then(6, (number,));
+        }
         self.deals.set(number, &Deal { stage, ..deal });
         Ok(())
+    }
+
+    /// If the payee has refused the money, the deal holds it again, less the fee. What a seller refuses is refunded at the deadline.
+    /// This cannot fail, because a scheduled call takes less room than the payment has just freed.
+    #[reply(6)]
+    fn closed(&mut self, reply: Result<()>, number: u32) {
+        if let (Err(_), Some(deal)) = (reply, self.deals.get(number)) {
+            let refund = if deal.stage == Stage::Released { schedule(deal.deadline, 5, (number,)) } else { 0 };
+            self.deals.set(number, &Deal { stage: Stage::Paid, refund, price: amount(), ..deal });
+        }
+    }
+
+    fn keep_spare(&mut self) {
+        if self.spare.is_empty() {
+            self.spare.push(&vec![0; 24 << 10]);
+        }
     }
 }
 
@@ -128,6 +147,34 @@ mod tests {
         escrow.pay(BUYER, 100, "0").unwrap();
         escrow.by(BUYER, |escrow| escrow.release(0)).unwrap();
         assert_eq!((escrow.paid(), escrow.balance()), (&[(SELLER, 97)][..], 0));
+    }
+
+    /// A seller that is an object.
+    #[shared_object]
+    pub struct Shop {}
+
+    #[shared_object]
+    impl Shop {
+        #[receiver(1)]
+        pub fn keep(&mut self, _payment: Payment) {}
+    }
+
+    #[test]
+    fn a_payment_that_fails_can_be_released_again_or_is_refunded() {
+        let shop = Address(std::array::from_fn(|at| if at < 16 { 1 } else { !1 }));
+        let mut escrow = Local::<Escrow>::new(user(9)).with_fee(3);
+        escrow.put(shop, Local::<Shop>::new(SELLER));
+        for number in 0..2 {
+            escrow.by(BUYER, |escrow| escrow.open(shop, 100, 60)).unwrap();
+            escrow.pay(BUYER, 100, &number.to_string()).unwrap();
+            escrow.by(BUYER, |escrow| escrow.release(number)).unwrap();
+            escrow.fail_next("shard_busy");
+            assert_eq!(escrow.deliver(), []);
+        }
+        escrow.by(BUYER, |escrow| escrow.release(0)).unwrap();
+        assert_eq!((escrow.deliver(), escrow.pass(60_000)), (vec![], vec![]));
+        assert_eq!((escrow.paid().last(), escrow.balance()), (Some(&(BUYER, 94)), 0));
+        assert_eq!(escrow.take::<Shop>(shop).balance(), 94);
     }
 
     #[test]

@@ -43,6 +43,10 @@ impl Tournament {
     /// Pay the fee to enter.
     #[receiver(5)]
     pub fn enter(&mut self, payment: Payment) -> Result<()> {
+        // A winner that is an object may refuse the prize. We keep it, so that `finish` can pay it again.
+        if payment.returned {
+            return Ok(());
+        }
         ensure!(now() < self.end, "not_open", "the tournament is not open");
         ensure!(payment.amount == self.fee, "wrong_amount", "the fee is {}", self.fee);
         ensure!(self.points.get(&caller()).is_none(), "entered", "you have entered already");

@@ -40,16 +40,24 @@ pub fn getter(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Lets clients call a method that may change the object: `#[mutator(2)]`, with an id that no other method has.
+/// Lets clients call a method that may change the object: `#[mutator(2)]`, with an id that no other method has. With
+/// `#[mutator(2, payable)]` a call may carry money, which `amount()` returns, and which goes back if the method fails.
 #[proc_macro_attribute]
 pub fn mutator(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 
-/// Marks the method that gets each payment to the object: `#[receiver(3)] pub fn paid(&mut self, payment: Payment)`. If it fails, or if there is
+/// Marks the method that gets each plain payment to the object: `#[receiver(3)] pub fn paid(&mut self, payment: Payment)`. If it fails, or if there is
 /// none, the money goes back to the payer. Only the network can call it.
 #[proc_macro_attribute]
 pub fn receiver(_: TokenStream, item: TokenStream) -> TokenStream {
+    misplaced(item)
+}
+
+/// Marks a method that takes the replies to messages: `#[reply(4)] fn settled(&mut self, reply: Result<()>, order: u64)`. See `Sent::then`. Only the
+/// network can call it. If it fails, the reply and its money stay pending until somebody runs it again.
+#[proc_macro_attribute]
+pub fn reply(_: TokenStream, item: TokenStream) -> TokenStream {
     misplaced(item)
 }
 

@@ -4,9 +4,9 @@ use proc_macro2::TokenStream as Tokens;
 use quote::{ToTokens, quote};
 use syn::parse::ParseStream;
 use syn::punctuated::Punctuated;
-use syn::{Attribute, Error, ImplItemFn, LitBool, LitInt, Meta, Result, Token};
+use syn::{Attribute, Error, Ident, ImplItemFn, LitBool, LitInt, Meta, Result, Token};
 
-const WITH_ID: [&str; 3] = ["getter", "mutator", "receiver"];
+const WITH_ID: [&str; 4] = ["getter", "mutator", "receiver", "reply"];
 const WITHOUT_ID: [&str; 3] = ["init", "joined", "left"];
 
 /// Ids from this one on are the SDK's.
@@ -21,16 +21,33 @@ pub(crate) struct Mark {
 }
 
 impl Mark {
-    /// `None` for the kinds that have none.
+    /// Whether the word `payable` follows the id.
+    pub(crate) fn is_payable(&self) -> bool {
+        self.options().is_ok_and(|(_, word)| word.is_some())
+    }
+
+    /// The id, and the word after it.
+    fn options(&self) -> Result<(u32, Option<Ident>)> {
+        self.meta.require_list()?.parse_args_with(|input: ParseStream| {
+            let id = input.parse::<LitInt>()?.base10_parse()?;
+            Ok((id, input.parse::<Option<Token![,]>>()?.map(|_| input.parse()).transpose()?))
+        })
+    }
+
+    /// The method's id, or `None` for the kinds that have none.
     pub(crate) fn id(&self) -> Result<Option<u32>> {
         let (kind, error) = (self.kind, |text: String| Err(Error::new_spanned(&self.meta, text)));
         if WITHOUT_ID.contains(&kind) {
             let text = format!("clients cannot call this method, so it has no id: write `#[{kind}]`");
             return self.meta.require_path_only().map_or_else(|_| error(text), |_| Ok(None));
         }
-        match self.meta.require_list().and_then(|list| list.parse_args::<LitInt>()?.base10_parse()) {
-            Ok(FIRST_RESERVED..) => error(format!("ids from {FIRST_RESERVED:#X} on are reserved for the SDK")),
-            Ok(id) => Ok(Some(id)),
+        match self.options() {
+            Ok((id, Some(word))) if word != "payable" || kind != "mutator" || id == 0 => error(
+                "only the word `payable` may follow an id, and only that of a mutator: `#[mutator(1, payable)]`"
+                    .to_owned(),
+            ),
+            Ok((FIRST_RESERVED.., _)) => error(format!("ids from {FIRST_RESERVED:#X} on are reserved for the SDK")),
+            Ok((id, _)) => Ok(Some(id)),
             Err(_) => error(format!("a method for clients has a number as its id: `#[{kind}(1)]`")),
         }
     }

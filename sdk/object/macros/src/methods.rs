@@ -15,7 +15,7 @@ pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
         let ImplItem::Fn(method) = part else { continue };
         let marks = marks::take(method);
         if let Some(mark) = marks.iter().find(|mark| matches!(mark.kind, "getter" | "mutator")) {
-            measure(mark.kind, method);
+            measure(mark, method);
         }
         marked.extend(marks.into_iter().map(|mark| (mark, method.clone())));
         let (condition, check) = (marks::condition(&method.attrs), undeclared(&object, quote!(#method)));
@@ -33,11 +33,12 @@ pub(crate) fn attribute(mut item: ItemImpl) -> Tokens {
 }
 
 /// Lets a unit test, which calls the method directly, see the sizes of its arguments and its answer. This adds no code to a module.
-fn measure(kind: &str, method: &mut ImplItemFn) {
+fn measure(mark: &Mark, method: &mut ImplItemFn) {
+    let (kind, is_payable) = (mark.kind, mark.is_payable());
     let (Ok((names, types)), None) = (arguments(kind, &method.sig), method.sig.constness) else { return };
     let (count, returns, body) = (names.len(), returns(&method.sig), &method.block);
     method.block.stmts = syn::parse_quote_spanned! { Span::mixed_site() =>
-        ::smt_object::dispatch::measure_arguments(|to| {
+        ::smt_object::dispatch::measure_arguments(#is_payable, |to| {
             to.array(#count);
             #(<#types as ::smt_object::Data>::write(&#names, to);)*
         });
@@ -53,11 +54,11 @@ fn fill_slots(marked: &[(Mark, ImplItemFn)]) -> Result<Tokens> {
         let (slot, value) = match mark.id()? {
             Some(id @ slots::OWN..) => {
                 lowest = Some(lowest.map_or(id, |lowest| lowest.min(id)));
-                large.push((condition, entry(Some(id), mark.kind, method)?));
+                large.push((condition, entry(Some(id), mark, method)?));
                 continue;
             }
-            Some(id) => (slots::of(id), group(entry(Some(id), mark.kind, method)?)),
-            None if mark.kind == "init" => (slots::only(mark.kind), group(entry(None, mark.kind, method)?)),
+            Some(id) => (slots::of(id), group(entry(Some(id), mark, method)?)),
+            None if mark.kind == "init" => (slots::only(mark.kind), group(entry(None, mark, method)?)),
             None => (slots::only(mark.kind), hook(mark.kind, &method.sig)?),
         };
         filled.extend(quote_spanned!(mark.meta.span() => #[cfg(#condition)] pub(crate) const #slot: #value;));
@@ -71,7 +72,8 @@ fn fill_slots(marked: &[(Mark, ImplItemFn)]) -> Result<Tokens> {
 }
 
 /// The method's description, and the code that calls it. Only `init` has no id.
-fn entry(id: Option<u32>, kind: &str, method: &ImplItemFn) -> Result<Tokens> {
+fn entry(id: Option<u32>, mark: &Mark, method: &ImplItemFn) -> Result<Tokens> {
+    let (kind, is_payable) = (mark.kind, mark.is_payable());
     let (signature, returns) = (&method.sig, returns(&method.sig));
     let (arguments, mut types) = arguments(kind, signature)?;
     if kind == "receiver" {
@@ -80,6 +82,17 @@ fn entry(id: Option<u32>, kind: &str, method: &ImplItemFn) -> Result<Tokens> {
         }
         // With another type, the call below does not compile.
         types = vec![syn::parse_quote!(::smt_object::Payment)];
+    }
+    let mut open = Tokens::new();
+    if kind == "reply" {
+        let (Some(name), Some(of)) = (arguments.first(), types.first_mut()) else {
+            return Err(Error::new_spanned(
+                signature,
+                "a `#[reply]` method takes the reply first: `reply: Result<()>`",
+            ));
+        };
+        open = quote_spanned!(of.span() => let #name: #of = #name.open()?;);
+        *of = syn::parse_quote!(::smt_object::reach::Reply);
     }
     if id == Some(0) && !(kind == "mutator" && arguments.is_empty() && quote!(#returns).to_string() == "bool") {
         let text =
@@ -102,12 +115,14 @@ fn entry(id: Option<u32>, kind: &str, method: &ImplItemFn) -> Result<Tokens> {
                 name: #described,
                 text: #text,
                 kind: #kind,
+                is_payable: #is_payable,
                 arguments: &[#(#named),*],
                 returns: <#returns as ::smt_object::call::Answer>::TYPE,
             },
             handler: |from| {
                 #read
                 from.end()?;
+                #open
                 ::smt_object::dispatch::#access::<Self, _>(|object| #encode(Self::#name(object, #(#arguments),*)))
             },
         }

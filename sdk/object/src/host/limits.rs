@@ -14,10 +14,8 @@ pub const EVENT_BYTES_MAX: usize = 64 << 10;
 pub const SCHEDULED_MAX: usize = 10_000;
 /// Most objects in a chain of calls.
 pub const CHAIN_MAX: usize = 8;
-/// In the long run, an object sends one message or creates one object in so many milliseconds.
-pub const MESSAGE_MS: u64 = 10;
-/// It can do so this many times at once.
-pub const MESSAGE_BURST: u64 = 1_000;
+/// Most bytes of the arguments of a message, and of its answer.
+pub const SENT_BYTES_MAX: usize = 1 << 10;
 /// The longest pause, in milliseconds, that failures impose on a repeated call.
 pub const BACK_OFF_MS_MAX: u64 = 60_000;
 /// Most inputs of a Poseidon hash.

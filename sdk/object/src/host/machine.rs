@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use super::limits::*;
 use super::scratch::{Generator, Scratch};
-use super::shard::{Counters, Instance, Program, Shard};
+use super::shard::{Counters, Instance, Message, Program, Shard};
 use crate::call::{Refusal, Result};
 use crate::data::Address;
 
@@ -41,6 +41,10 @@ pub(super) struct Frame {
     pub(super) seed: [u8; 32],
     pub(super) scratch: Scratch,
     pub(super) is_init: bool,
+    /// The money that has come with it.
+    pub(super) amount: u64,
+    /// Its latest payment or message, with a number if that is pending.
+    pub(super) latest: Option<(Option<u64>, Message)>,
     /// How many of the object's methods are running within each other.
     depth: i32,
 }
@@ -82,7 +86,16 @@ pub(crate) fn enter<A>(
         machine.calls += 1;
         let Shard { seed, ordinal, .. } = *machine.shard;
         let seed = if machine.is_query { [0; 32] } else { digest((seed, ordinal, machine.calls)) };
-        machine.frames.push(Frame { object, caller, seed, scratch: Scratch::NEW, is_init: false, depth: 0 });
+        machine.frames.push(Frame {
+            object,
+            caller,
+            seed,
+            scratch: Scratch::NEW,
+            is_init: false,
+            amount: 0,
+            latest: None,
+            depth: 0,
+        });
         (machine.undo.len(), machine.event_bytes)
     });
     let outcome = catch_unwind(AssertUnwindSafe(|| {
@@ -91,7 +104,11 @@ pub(crate) fn enter<A>(
             machine.shard.objects.get(&object).filter(|found| !found.counters.is_destroyed).map(drop)
         })
         .unwrap_or_else(|| end("unknown_object", format!("there is no object at {object}")));
-        act().map_err(Failure::Refused)
+        let answer = act().map_err(Failure::Refused)?;
+        if with(|machine| machine.object().counters.is_destroyed && !machine.object().pending.is_empty()) {
+            end("pending", "the object cannot end before the replies to its messages have run");
+        }
+        Ok(answer)
     }));
     let outcome = outcome.unwrap_or_else(|panic| Err(Failure::Ended(reason(&*panic))));
     with(|machine| {
@@ -114,6 +131,25 @@ pub(crate) fn handle(method: u32, arguments: &[u8]) -> Result<Vec<u8>> {
     nest(1);
     take_arguments(arguments);
     with(|machine| machine.object().program.handle)(method, arguments).inspect(|answer| give_answer(answer))
+}
+
+/// Adds the money of a message or reply to the balance of the object that has been entered.
+pub(crate) fn receive(amount: u64) {
+    with(|machine| {
+        machine.frame().amount = amount;
+        machine.counters().balance += amount;
+    });
+}
+
+/// Ends a pending message of the object that has been entered, unless the call fails.
+pub(crate) fn end_pending(number: u64) {
+    with(|machine| machine.set(|object| &mut object.pending, number, None));
+}
+
+pub(crate) fn check_payable(is_payable: bool) {
+    if !is_payable && with(|machine| machine.frame().amount) > 0 {
+        end("not_payable", "the method takes no money: mark it with `#[mutator(ID, payable)]`");
+    }
 }
 
 /// Adds an object, and runs its `init`.

@@ -36,7 +36,8 @@ mod smt {
         pub(super) fn fee() -> u64;
         pub(super) fn pay(payee: &Address, amount: u64, memo: *const u8, len: usize);
         pub(super) fn send(object: &Address, method: u32, at: *const u8, len: usize);
-        pub(super) fn undelivered() -> u64;
+        pub(super) fn then(method: u32, at: *const u8, len: usize);
+        pub(super) fn amount() -> u64;
         pub(super) fn invoke(object: &Address, method: u32, at: *const u8, len: usize) -> usize;
         pub(super) fn schedule(time: u64, every: u64, method: u32, at: *const u8, len: usize) -> u64;
         pub(super) fn cancel(number: u64);
@@ -146,7 +147,7 @@ pub fn fee() -> u64 {
     unsafe { smt::fee() }
 }
 
-pub fn pay(payee: &Address, amount: u64, memo: &str) {
+pub fn pay(payee: &Address, amount: u64, memo: &[u8]) {
     unsafe { smt::pay(payee, amount, memo.as_ptr(), memo.len()) }
 }
 
@@ -154,8 +155,12 @@ pub fn send(object: &Address, method: u32, bytes: &[u8]) {
     unsafe { smt::send(object, method, bytes.as_ptr(), bytes.len()) }
 }
 
-pub fn undelivered() -> u64 {
-    unsafe { smt::undelivered() }
+pub fn then(method: u32, bytes: &[u8]) {
+    unsafe { smt::then(method, bytes.as_ptr(), bytes.len()) }
+}
+
+pub fn amount() -> u64 {
+    unsafe { smt::amount() }
 }
 
 pub fn invoke(object: &Address, method: u32, bytes: &[u8]) -> Vec<u8> {

@@ -30,6 +30,10 @@ impl Program {
         id != 0 && self.methods.iter().any(|method| method.id == id && matches!(method.kind, "getter" | "mutator"))
     }
 
+    pub(crate) fn method(&self, id: u32) -> Option<&Method> {
+        self.methods.iter().find(|method| method.id == id)
+    }
+
     /// The id of its `init` or its `receiver`.
     pub(crate) fn only(&self, kind: &str) -> Option<u32> {
         self.methods.iter().find(|method| method.kind == kind).map(|method| method.id)
@@ -46,24 +50,22 @@ pub(crate) struct Instance {
     pub(crate) counters: Counters,
     pub(crate) events: Vec<(String, Vec<u8>)>,
     pub(crate) paid: Vec<(Address, u64)>,
-    pub(crate) messages: Vec<(Address, u32, Vec<u8>)>,
+    /// Its messages whose replies have not run, by number.
+    pub(crate) pending: BTreeMap<u64, Message>,
 }
 
 impl Instance {
     pub(crate) fn new(program: Program, owner: Address) -> Instance {
-        let (state, scheduled, counters, events, paid, messages) = Default::default();
-        Instance { program, owner, state, scheduled, counters, events, paid, messages }
+        let (state, scheduled, counters, events, paid, pending) = Default::default();
+        Instance { program, owner, state, scheduled, counters, events, paid, pending }
     }
 }
 
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Counters {
     pub(crate) balance: u64,
-    pub(crate) undelivered: u64,
-    /// The number of the newest scheduled call.
+    /// The number of the newest scheduled call or message.
     pub(crate) calls: u64,
-    /// Until when its messages have used up its rate.
-    pub(crate) busy_until: u64,
     pub(crate) is_destroyed: bool,
 }
 
@@ -76,6 +78,25 @@ pub(crate) struct Scheduled {
     pub(crate) arguments: Vec<u8>,
     /// How often it has failed in a row.
     pub(crate) failures: u32,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct Message {
+    pub(crate) to: Address,
+    pub(crate) amount: u64,
+    pub(crate) content: Content,
+    /// The method that takes the reply, and its further arguments.
+    pub(crate) then: Option<(u32, Vec<u8>)>,
+    /// The outcome, once it is known.
+    pub(crate) reply: Option<Result<Vec<u8>>>,
+    /// The ordinal at which it or its reply was sent. `None` if the method for its reply has failed.
+    pub(crate) turn: Option<u64>,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) enum Content {
+    Memo(String),
+    Call(u32, Vec<u8>),
 }
 
 impl Shard {

@@ -6,10 +6,11 @@ use std::ops::Bound::{self, Excluded, Unbounded};
 use super::limits::*;
 use super::machine::{self, Failure, Machine, bound, digest, end, with};
 use super::scratch::Scratch;
-use super::shard::{Instance, Scheduled};
+use super::shard::{Content, Instance, Message, Scheduled};
 use crate::call::{Refusal, Result};
 use crate::data::{Address, Data};
 use crate::ensure;
+use crate::reach::CALL_MARK;
 
 const REGISTRY: Address = Address(*b"the registry of a test's objects");
 
@@ -145,44 +146,73 @@ pub fn fee() -> u64 {
     paying(HOST_FUEL, 0, |machine| machine.shard.fee)
 }
 
-/// Pays. Ends the call if that is not possible.
-pub fn pay(payee: &Address, amount: u64, memo: &str) {
+/// The money that has come with the call.
+pub fn amount() -> u64 {
+    paying(HOST_FUEL, 0, |machine| machine.frame().amount)
+}
+
+/// Pays. The memo may be a call. Ends the call if that is not possible.
+pub fn pay(payee: &Address, amount: u64, memo: &[u8]) {
     storing(SEND_FUEL, memo.len(), |machine| {
         let (balance, fee) = (machine.counters().balance, machine.shard.fee);
+        let (content, max) = match memo.strip_prefix(&[CALL_MARK]).and_then(<[u8]>::split_first_chunk) {
+            Some((method, bytes)) => (Content::Call(u32::from_le_bytes(*method), bytes.to_vec()), SENT_BYTES_MAX + 5),
+            None => (Content::Memo(String::from_utf8_lossy(memo).into_owned()), 64),
+        };
         if amount == 0 {
-            return;
+            return post(machine, *payee, 0, content, false);
         }
-        if memo.len() > 64 || *payee == machine.frame().object {
-            end("bad_payment", "a memo has at most 64 bytes, and an object cannot pay itself");
+        if memo.len() > max || *payee == machine.frame().object {
+            end("bad_payment", "a memo has at most 64 bytes and a call 1 KiB, and an object cannot pay itself");
         }
         let Some(rest) = amount.checked_add(fee).and_then(|cost| balance.checked_sub(cost)) else {
             end("insufficient_funds", format!("the object has {balance} and cannot pay {amount} and the fee of {fee}"));
         };
         machine.counters().balance = rest;
         machine.push(|object| &mut object.paid, (*payee, amount));
+        let is_object = *payee == Address::of_object(payee.0) || machine.shard.objects.contains_key(payee);
+        post(machine, *payee, amount, content, is_object);
     });
 }
 
 /// Sends a message.
 pub fn send(object: &Address, method: u32, bytes: &[u8]) {
-    bound("a message", bytes.len(), 1024);
+    bound("a message", bytes.len(), SENT_BYTES_MAX);
     storing(SEND_FUEL + encoding(bytes), bytes.len(), |machine| {
-        count_message(machine).unwrap_or_else(|busy| end(&busy.kind, busy.text));
-        machine.push(|object| &mut object.messages, (*object, method, bytes.to_vec()));
+        post(machine, *object, 0, Content::Call(method, bytes.to_vec()), true);
     });
 }
 
-fn count_message(machine: &mut Machine) -> Result<()> {
-    let (now, counters) = (machine.shard.time, machine.counters());
-    let until = counters.busy_until.max(now) + MESSAGE_MS;
-    ensure!((until - now) / MESSAGE_MS <= MESSAGE_BURST, "busy", "too many messages and new objects: let time pass");
-    counters.busy_until = until;
-    Ok(())
+/// Notes the call's latest payment or message. One that calls no program has its reply at once, and is pending only after `then`.
+fn post(machine: &mut Machine, to: Address, amount: u64, content: Content, calls_program: bool) {
+    let (reply, turn) = ((!calls_program).then(|| Ok(().to_bytes())), Some(machine.shard.ordinal));
+    let message = Message { to, amount, content, then: None, reply, turn };
+    let number = calls_program.then(|| keep(machine, None, message.clone()));
+    machine.frame().latest = Some((number, message));
 }
 
-/// How many messages have come back.
-pub fn undelivered() -> u64 {
-    paying(READ_FUEL, 0, |machine| machine.object().counters.undelivered)
+/// Stores a pending message, under a new number if it has none.
+fn keep(machine: &mut Machine, number: Option<u64>, message: Message) -> u64 {
+    let number = number.unwrap_or_else(|| {
+        machine.counters().calls += 1;
+        machine.object().counters.calls
+    });
+    machine.set(|object| &mut object.pending, number, Some(message));
+    number
+}
+
+/// Names the method that takes the reply to the call's latest payment or message.
+pub fn then(method: u32, bytes: &[u8]) {
+    storing(WRITE_FUEL + encoding(bytes), bytes.len(), |machine| {
+        if bytes.len() > SENT_BYTES_MAX
+            || machine.object().program.method(method).is_none_or(|found| found.kind != "reply")
+        {
+            end("bad_then", format!("`then` needs a method `#[reply({method})]`, and takes at most 1 KiB"));
+        }
+        let (number, message) =
+            machine.frame().latest.take().unwrap_or_else(|| end("bad_then", "`then` must follow a payment or message"));
+        keep(machine, number, Message { then: Some((method, bytes.to_vec())), ..message });
+    });
 }
 
 /// Calls another object. Returns a byte 0 and the answer, or a byte 1 and the refusal.
@@ -220,7 +250,6 @@ fn create(caller: Address, bytes: &[u8]) -> Result<Vec<u8>> {
         ensure!(machine.frames.iter().all(|frame| !frame.is_init), "not_allowed", "`init` cannot create objects");
         let program = machine.shard.programs.iter().find(|program| program.hash == hash).copied();
         let program = program.ok_or_else(|| Refusal::new("unknown_program", "publish it with `Local::publish`"))?;
-        count_message(machine)?;
         let address = Address::of_object(digest((caller, machine.shard.ordinal, machine.calls)));
         Ok((address, Instance::new(program, machine.object().owner)))
     })?;

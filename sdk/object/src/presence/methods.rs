@@ -31,7 +31,15 @@ pub(super) const fn all<O: Object, T: Data>() -> [Entry; 4] {
     const SESSION: Named = Named { name: "session", of: <u64 as Data>::TYPE };
     const fn entry(id: u32, name: &'static str, arguments: &'static [Named], handler: Handler) -> Entry {
         Entry {
-            method: Method { id, name, text: "", kind: "mutator", arguments, returns: <() as Data>::TYPE },
+            method: Method {
+                id,
+                name,
+                text: "",
+                kind: "mutator",
+                is_payable: false,
+                arguments,
+                returns: <() as Data>::TYPE,
+            },
             handler,
         }
     }

@@ -9,9 +9,9 @@ use crate::data::{Address, Data};
 use crate::dispatch::{self, Object};
 use crate::host::limits::BACK_OFF_MS_MAX;
 use crate::host::machine::{self, Failure};
-use crate::host::shard::{Instance, Program, Shard};
+use crate::host::shard::{Content, Instance, Program, Shard};
 use crate::presence::{JOIN, LEAVE};
-use crate::reach::{Arguments, Payment};
+use crate::reach::Arguments;
 
 /// An object that exists only in a test.
 #[derive(Debug)]
@@ -33,7 +33,7 @@ impl<T: Object> Local<T> {
     pub fn create(owner: Address, arguments: impl Arguments) -> Result<Self> {
         let (address, program, arguments) = (Address::of_object([0xff; 32]), program::<T>(), arguments.array());
         let mut local =
-            Self::at(address, Shard { time: 1_767_225_600_000, programs: vec![program], ..Shard::default() });
+            Self::within(address, Shard { time: 1_767_225_600_000, programs: vec![program], ..Shard::default() });
         local.operate(|| machine::create(address, Instance::new(program, owner), owner, &arguments))?;
         Ok(local)
     }
@@ -63,9 +63,21 @@ impl<T: Object> Local<T> {
 
     /// Like [`Local::by`], but returns an error where that panics.
     pub fn try_by<A: Outcome>(&mut self, caller: Address, mutator: impl FnOnce(&mut T) -> A) -> Result<A> {
+        self.change(caller, 0, mutator)
+    }
+
+    /// Like [`Local::by`], for a payable mutator whose call carries money. After an error the caller has the money back.
+    #[track_caller]
+    pub fn by_paying<A: Outcome>(&mut self, caller: Address, amount: u64, mutator: impl FnOnce(&mut T) -> A) -> A {
+        or_panic(self.change(caller, amount, mutator))
+    }
+
+    fn change<A: Outcome>(&mut self, caller: Address, amount: u64, mutator: impl FnOnce(&mut T) -> A) -> Result<A> {
         let (address, mut answer) = (self.address, None);
-        let change =
-            || dispatch::change(|object| answer.insert(mutator(object)).refusal().cloned().map_or(Ok(()), Err));
+        let change = || {
+            machine::receive(amount);
+            dispatch::change(|object| answer.insert(mutator(object)).refusal().cloned().map_or(Ok(()), Err))
+        };
         match self.operate(|| machine::enter(address, Some(caller), change)) {
             Err(Failure::Ended(reason)) => Err(reason),
             _ => Ok(answer.expect("the mutator has returned")),
@@ -125,12 +137,7 @@ impl<T: Object> Local<T> {
 
     /// Somebody pays the object. After an error the payer has the money back.
     pub fn pay(&mut self, payer: Address, amount: u64, memo: &str) -> Result<()> {
-        let receiver = program::<T>().only("receiver");
-        let receiver = receiver.ok_or_else(|| Refusal::new("no_receiver", "the program takes no payments"))?;
-        let payment = Payment { amount, memo: memo.to_owned(), returned: false };
-        self.object_mut().counters.balance += amount;
-        let received = self.handle(self.address, payer, receiver, &(payment,).array());
-        Ok(received.map(drop).inspect_err(|_| self.object_mut().counters.balance -= amount)?)
+        self.receive(self.address, payer, amount, &Content::Memo(memo.to_owned())).map(drop)
     }
 
     /// The object's address.
@@ -163,16 +170,6 @@ impl<T: Object> Local<T> {
         &self.object().paid
     }
 
-    /// All messages that it has sent, oldest first: the object, the method, and the arguments as [`Local::call`] takes them.
-    pub fn messages(&self) -> &[(Address, u32, Vec<u8>)] {
-        &self.object().messages
-    }
-
-    /// So many of its messages come back without having run.
-    pub fn return_messages(&mut self, count: u64) {
-        self.object_mut().counters.undelivered += count;
-    }
-
     /// All events with this name, oldest first.
     pub fn events<E: Data>(&self, name: &str) -> Vec<E> {
         let events = self.object().events.iter().filter(|(of, _)| of == name);
@@ -185,7 +182,7 @@ impl<T: Object> Local<T> {
         program::<U>().hash
     }
 
-    /// Puts another object at an address, where this one can call it. The objects beside it come along, and the later clock counts.
+    /// Puts another object at an address, where this one can call it and send it messages. The objects beside it come along, and the later clock counts.
     pub fn put<U: Object>(&mut self, address: Address, other: Local<U>) {
         assert!(address != self.address, "this object is at that address");
         let (mut brought, shard) = (Arc::unwrap_or_clone(other.shard), self.shard());
@@ -196,20 +193,31 @@ impl<T: Object> Local<T> {
         (shard.time, shard.ordinal) = (shard.time.max(brought.time), shard.ordinal.max(brought.ordinal));
     }
 
+    /// Works with an object that was put or created at an address, while it stays beside this one.
+    #[track_caller]
+    pub fn at<U: Object, A>(&mut self, address: Address, work: impl FnOnce(&mut Local<U>) -> A) -> A {
+        let object = self.shard.objects.get(&address).expect("no object was put or created there");
+        assert!(object.program.hash == program::<U>().hash, "the object at this address is no `{}`", U::NAME);
+        let mut other = Local::within(address, Arc::unwrap_or_clone(std::mem::take(&mut self.shard)));
+        let answer = work(&mut other);
+        self.shard = other.shard;
+        answer
+    }
+
     /// Takes out an object that was put or created at an address, with all that calls have changed.
     #[track_caller]
     pub fn take<U: Object>(&mut self, address: Address) -> Local<U> {
         let object = self.shard().objects.remove(&address).expect("no object was put or created there");
         assert!(object.program.hash == program::<U>().hash, "the object at this address is no `{}`", U::NAME);
         let (objects, programs) = ([(address, object)].into(), self.shard.programs.clone());
-        Local::at(address, Shard { objects, programs, ..*self.shard })
+        Local::within(address, Shard { objects, programs, ..*self.shard })
     }
 
-    fn at(address: Address, shard: Shard) -> Self {
+    fn within(address: Address, shard: Shard) -> Self {
         Local { shard: Arc::new(shard), address, fuel_used: Cell::new(0), of: PhantomData }
     }
 
-    fn shard(&mut self) -> &mut Shard {
+    pub(super) fn shard(&mut self) -> &mut Shard {
         Arc::make_mut(&mut self.shard)
     }
 
@@ -217,11 +225,7 @@ impl<T: Object> Local<T> {
         &self.shard.objects[&self.address]
     }
 
-    fn object_mut(&mut self) -> &mut Instance {
-        Arc::make_mut(&mut self.shard).object(&self.address)
-    }
-
-    fn operate<A>(&mut self, act: impl FnOnce() -> A) -> A {
+    pub(super) fn operate<A>(&mut self, act: impl FnOnce() -> A) -> A {
         self.shard().ordinal += 1;
         let (answer, fuel) = machine::run(&mut self.shard, false, act);
         self.fuel_used.set(fuel);

@@ -43,6 +43,12 @@ impl Connection {
         Connection(self.0.with_login(signer))
     }
 
+    /// See [`crate::Connection::near`].
+    #[must_use]
+    pub fn near(&self, address: Address) -> Connection {
+        Connection(self.0.near(address))
+    }
+
     /// The time that [`with_timeout`](Self::with_timeout) has set.
     pub fn timeout(&self) -> Option<Duration> {
         self.0.timeout()
@@ -106,5 +112,10 @@ impl Connection {
     /// See [`crate::Connection::create_with`].
     pub fn create_with(&self, program: Digest, signer: &dyn Signer, init: &[&dyn Data]) -> Result<Address> {
         block_on(self.0.create_with(program, signer, init))
+    }
+
+    /// See [`crate::Connection::hand_over`].
+    pub fn hand_over(&self, object: Address, owner: Address, signer: &dyn Signer) -> Result<()> {
+        block_on(self.0.hand_over(object, owner, signer))
     }
 }

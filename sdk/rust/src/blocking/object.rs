@@ -2,7 +2,7 @@
 
 use super::connection::Connection;
 use super::runtime::block_on;
-use crate::{Address, Data, Event, Operation, Outcome, Page, PageRange, Result, Signer, Watch};
+use crate::{Address, Data, Event, Operation, Outcome, Page, PageRange, Pay, Result, Signer, Watch};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -48,6 +48,11 @@ impl SharedObject {
         block_on(self.0.change(method, arguments))
     }
 
+    /// See [`crate::SharedObject::change_paying`].
+    pub fn change_paying<T: Data>(&self, method: u32, arguments: &[&dyn Data], pay: Pay) -> Result<T> {
+        block_on(self.0.change_paying(method, arguments, pay))
+    }
+
     /// See [`crate::SharedObject::operate`].
     pub fn operate(&self, method: u32, arguments: &[u8]) -> Result<Outcome> {
         block_on(self.0.operate(method, arguments))
@@ -87,6 +92,11 @@ impl<T: Data> Answer<T> {
     /// See [`crate::Answer::confirmed`].
     pub fn confirmed(self) -> Result<T> {
         block_on(self.0.confirmed())
+    }
+
+    /// See [`crate::Answer::and`].
+    pub fn and<U: Data>(self, other: Answer<U>) -> Answer<(T, U)> {
+        Answer(self.0.and(other.0))
     }
 
     /// See [`crate::Answer::watch`].

@@ -39,6 +39,12 @@ impl Wallet {
         Wallet(self.0.with_timeout(timeout))
     }
 
+    /// See [`crate::Wallet::with_idempotency_period`].
+    #[must_use]
+    pub fn with_idempotency_period(&self, period: Duration) -> Wallet {
+        Wallet(self.0.with_idempotency_period(period))
+    }
+
     /// See [`crate::Wallet::address`].
     pub fn address(&self) -> Result<Address> {
         block_on(self.0.address())
@@ -65,7 +71,13 @@ impl Wallet {
     }
 
     /// See [`crate::Wallet::pay`].
-    pub fn pay(&self, payee: Address, amount: u64, memo: impl AsRef<[u8]>, wait: Stage) -> Result<Payment> {
+    pub fn pay(
+        &self,
+        payee: Address,
+        amount: u64,
+        memo: impl AsRef<[u8]>,
+        wait: impl Into<Option<Stage>>,
+    ) -> Result<Payment> {
         block_on(self.0.pay(payee, amount, memo, wait))
     }
 
@@ -76,7 +88,7 @@ impl Wallet {
         payee: Address,
         amount: u64,
         memo: impl AsRef<[u8]>,
-        wait: Stage,
+        wait: impl Into<Option<Stage>>,
     ) -> Result<Payment> {
         block_on(self.0.pay_once(idempotency_key, payee, amount, memo, wait))
     }

@@ -49,7 +49,8 @@ impl<C: From<Connection>> Builder<C> {
     }
 
     /// Stores each call in this folder from before it is sent until its caller has the outcome, so that
-    /// [`finish_calls`](Connection::finish_calls) can finish it after a restart. Each call then waits for the disk.
+    /// [`finish_calls`](Connection::finish_calls) can finish it after a restart. Each call then waits for the disk. Calls with money are
+    /// payments: a [`Wallet`](crate::Wallet) with the same folder finishes those.
     pub fn journal(self, folder: impl Into<PathBuf>) -> Self {
         Builder { journal: Some(folder.into()), ..self }
     }
@@ -74,8 +75,8 @@ impl<C: From<Connection>> Builder<C> {
             is_closed: watch::Sender::new(false),
             objects: Default::default(),
         };
-        Ok(Connection { inner: Arc::new(inner), timeout: None, reader: None, journal: self.journal.map(Arc::from) }
-            .into())
+        let journal = self.journal.map(Arc::from);
+        Ok(Connection { inner: Arc::new(inner), timeout: None, reader: None, journal, near: None }.into())
     }
 }
 

@@ -44,8 +44,11 @@ impl Endpoint for Round {
                 self.turn.store(self.connection.turn(), Relaxed);
                 self.connection.call(method, &params)
             };
-            // The sender repeats a submission by itself, and minds its deadline.
-            if matches!(query, Query::Submit(..)) { call().await } else { self.connection.once_each(call).await }
+            match query {
+                // The sender repeats these by itself, and minds its deadline.
+                Query::Submit(..) | Query::Outcome(..) => call().await,
+                _ => self.connection.once_each(call).await,
+            }
         };
         attempt.boxed()
     }

@@ -18,7 +18,7 @@ const RESTARTED_US: u64 = 60_000_000;
 
 impl Sender<'_> {
     /// Sends the same bytes until the payment has reached the wanted stage, is proven dead, or the deadline passes.
-    pub(super) async fn push(&self, entry: &Entry, patience: Patience) -> Result<Sent> {
+    pub(super) async fn deliver(&self, entry: &Entry, patience: Patience) -> Result<Sent> {
         let (seq, id) = (entry.seq(), entry.id());
         if let Some(fate) = self.journal.fate(seq)? {
             return Err(SendError::Dead { seq, id, fate });

@@ -3,7 +3,7 @@
 use crate::endpoint::Progress;
 use crate::journal::{Entry, JournalError, MAX_KEY_BYTES, PlanError, State};
 use crate::network::ProofError;
-use crate::{Error, Payment};
+use crate::{Error, Payment, Refusal};
 use smt_types::payment::{FormError, check_form};
 use smt_types::proof::Fate;
 use smt_types::{Address, Amount, PaymentId, Seq};
@@ -23,10 +23,12 @@ pub struct Request {
     pub payee: Address,
     /// Amount in base units.
     pub amount: Amount,
-    /// Note to the payee, at most 64 bytes.
+    /// Note to the payee, at most 64 bytes, or a [call](smt_types::payment::call_memo) of an object's method.
     pub memo: Vec<u8>,
     /// All requests with this key stand for one payment. 1 to 255 bytes.
     pub idempotency_key: Option<String>,
+    /// How far back to search for a payment that another device has made with that key. Zero turns the search off.
+    pub idempotency_period: Duration,
     /// Pay again even if an equal request without a key is unfinished.
     pub again: bool,
     /// The seq to use; chosen automatically if `None`.
@@ -36,7 +38,8 @@ pub struct Request {
 impl Request {
     /// A request without an idempotency key, at the next seq.
     pub fn new(payee: Address, amount: Amount, memo: Vec<u8>) -> Request {
-        Request { payee, amount, memo, idempotency_key: None, again: false, seq: None }
+        let idempotency_period = super::IDEMPOTENCY_PERIOD;
+        Request { payee, amount, memo, idempotency_key: None, idempotency_period, again: false, seq: None }
     }
 
     /// Refuses what a node would refuse for its form. Once signed, such a payment could never get an outcome.
@@ -46,7 +49,13 @@ impl Request {
             let message = format!("an idempotency key has 1 to {MAX_KEY_BYTES} bytes, not {bytes}");
             return Err(SendError::Refused { kind: "invalid_value", message });
         }
-        Ok(check_form(payer, &self.payee, self.amount, self.memo.len())?)
+        Ok(check_form(payer, &self.payee, self.amount, &self.memo)?)
+    }
+
+    /// Passes the payment that has this request's idempotency key, unless it has other terms.
+    pub(super) fn accept(&self, entry: Entry) -> Result<Entry, SendError> {
+        let fits = self.is_for(&entry) && self.seq.is_none_or(|seq| seq == entry.seq());
+        if fits { Ok(entry) } else { Err(SendError::Mismatch { seq: entry.seq(), id: entry.id() }) }
     }
 
     /// Whether a payment has these terms.
@@ -103,7 +112,7 @@ pub struct Sent {
     pub entry: Entry,
     /// The stage reported by the endpoint; `final` and later ones only with a verified receipt.
     pub stage: Progress,
-    /// What its receipt proves, from `final` on.
+    /// What its receipts prove, from `final` on.
     pub paid: Option<Payment>,
     /// Whether an earlier call has signed it.
     pub resumed: bool,
@@ -141,6 +150,18 @@ pub enum SendError {
         seq: Seq,
         /// Its id.
         id: PaymentId,
+    },
+    /// Another device may have paid with the idempotency key. Nothing was signed.
+    #[error(
+        "nothing was signed, because another device may have paid with this idempotency key: the search of the account's payments \
+        stopped at seq {seq} ({cause}). Try again, or use a node with a longer history. If you know that the key is unused, shorten \
+        the idempotency period; 0 turns the search off"
+    )]
+    Unsearched {
+        /// The highest seq that may have that payment.
+        seq: Seq,
+        /// Why it is unknown.
+        cause: String,
     },
     /// An earlier payment must get its outcome first. Nothing was signed.
     #[error(
@@ -203,6 +224,18 @@ pub enum SendError {
         id: PaymentId,
         /// What took the seq.
         fate: Fate,
+    },
+    /// The object has refused it, as signed by the committee of the object's shard. The amount is on its way back.
+    #[error("the object has refused payment {id} at seq {seq}: {}", refusal.text)]
+    Returned {
+        /// Its seq.
+        seq: Seq,
+        /// Its id.
+        id: PaymentId,
+        /// Why the object has refused it.
+        refusal: Refusal,
+        /// The receipt of the object's reply.
+        receipt: Vec<u8>,
     },
     /// The endpoint says that its seq went to another payment, but no signature confirms it.
     #[error("the endpoint reports `{said}` for payment {id} at seq {seq}, but no signature confirms it")]
@@ -280,17 +313,23 @@ fn word(stage: Option<Progress>) -> &'static str {
 }
 
 impl SendError {
-    /// The request's payment, if it is signed. Unless it is [dead](SendError::Dead), it may be paid or be paid later.
+    /// The request's payment, if it is signed. Unless it is [settled](SendError::settled), it may be paid or be paid later.
     pub fn payment(&self) -> Option<(Seq, PaymentId)> {
         match self {
             SendError::Unfinished { seq, id, .. }
             | SendError::Dead { seq, id, .. }
+            | SendError::Returned { seq, id, .. }
             | SendError::Unshown { seq, id, .. }
             | SendError::Rejected { seq, id, .. }
             | SendError::Unproven { seq, id, .. }
             | SendError::Confused { seq, id, .. } => Some((*seq, *id)),
             _ => None,
         }
+    }
+
+    /// The seq of the request's payment, if this error is its proven outcome: it is dead, or an object has refused it.
+    pub fn settled(&self) -> Option<Seq> {
+        if let SendError::Dead { seq, .. } | SendError::Returned { seq, .. } = self { Some(*seq) } else { None }
     }
 
     /// Once the request's payment is signed, no error may pass for one after which nothing was signed.

@@ -321,17 +321,49 @@ fn idempotency_key_stands_for_one_payment_for_ever() {
 }
 
 #[test]
-fn idempotency_key_of_a_void_payment_stays_void() {
-    let (dir, node) = (tempfile::tempdir().unwrap(), PayNode::new(7, 0));
-    let send = |key| run(dir.path(), &node, &keyed(key, 5), Progress::Final, ONCE);
+fn idempotency_key_of_a_void_payment_pays_at_the_next_seq() {
+    let (dir, phone, node) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    let send = |dir: &Path| {
+        run(dir, &node, &keyed("a", 5), Progress::Final, ONCE).map(|sent| (sent.entry.seq(), sent.resumed))
+    };
     node.fault([Fault::LoseRequest]);
-    send("a").unwrap_err();
+    send(dir.path()).unwrap_err();
     node.void_next(&journal(dir.path(), &node).entry(Seq(0)).unwrap().unwrap().signed);
-    for _ in 0..2 {
-        assert!(matches!(send("a"), Err(SendError::Dead { fate: Fate::Void, .. })));
-        journal(dir.path(), &node).reported(Seq(0)).unwrap();
+    assert_eq!(send(dir.path()).unwrap(), (Seq(1), false));
+    assert_eq!([send(dir.path()).unwrap(), send(phone.path()).unwrap()], [(Seq(1), true); 2]);
+    assert!(journal(dir.path(), &node).open_entries().unwrap().is_empty());
+}
+
+#[test]
+fn old_next_seq_gets_no_idempotency_key_paid_twice() {
+    let (laptop, phone, node) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    let send = |dir: &Path, key| run(dir, &node, &keyed(key, 5), Progress::Final, ONCE).unwrap();
+    let paid = ["a", "b", "c"].map(|key| send(laptop.path(), key).entry);
+    node.claim_next_seq(Some(0));
+    // The phone loses seqs 0 and 1, and signs the laptop's very payment at seq 2. So it has no place for the other two.
+    assert_eq!(send(phone.path(), "c").entry, paid[2]);
+    assert_eq!([send(phone.path(), "a").entry, send(phone.path(), "b").entry], paid[..2]);
+    assert_eq!(node.applied().len(), 3);
+}
+
+#[test]
+fn search_needs_the_receipts_of_other_devices_within_its_period_only() {
+    let (laptop, phone, node) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    let send = |dir: &Path, key: &str| run(dir, &node, &keyed(key, 1), Progress::Final, ONCE);
+    for seq in 0..20 {
+        node.prune_below(seq);
+        send(laptop.path(), &seq.to_string()).unwrap();
     }
-    assert_eq!(send("b").unwrap().entry.seq(), Seq(1));
+    assert!(matches!(send(phone.path(), "new"), Err(SendError::Unsearched { seq: Seq(18), .. })));
+    // A day can have more epochs than seconds.
+    node.idle(2 * 86_400);
+    assert!(matches!(send(phone.path(), "new"), Err(SendError::Unsearched { .. })));
+    assert!(journal(phone.path(), &node).seqs().unwrap().is_empty());
+    node.idle(86_400);
+    node.prune_below(20);
+    assert_eq!(send(phone.path(), "new").unwrap().entry.seq(), Seq(20));
+    let longer = Request { idempotency_period: Duration::MAX, ..keyed("newer", 1) };
+    assert!(matches!(run(phone.path(), &node, &longer, Progress::Final, ONCE), Err(SendError::Unsearched { .. })));
 }
 
 #[test]

@@ -86,6 +86,10 @@ struct State {
     /// What its faucet can still give, if it has one.
     faucet: Option<u64>,
     is_behind: bool,
+    /// It has deleted the receipts of all lower seqs.
+    first_kept: u64,
+    /// Epochs that have passed without payments.
+    idle_epochs: u64,
     /// Changes its next answer to `smt_nodeInfo`, and so on.
     lies: VecDeque<fn(&mut NodeInfo)>,
 }
@@ -167,6 +171,16 @@ impl PayNode {
         let mut state = self.state();
         state.void.insert(signed.payment.seq);
         state.applied.entry(signed.payment.payer.address()).or_default().push(signed.clone());
+    }
+
+    /// From here on `smt_getPayerReceipts` knows no seq below this one.
+    pub fn prune_below(&self, seq: u64) {
+        self.state().first_kept = seq;
+    }
+
+    /// Lets epochs pass. Afterwards its seq proofs are invalid, because its history does not grow.
+    pub fn idle(&self, epochs: u64) {
+        self.state().idle_epochs += epochs;
     }
 
     /// Payments applied for the funded account.
@@ -265,7 +279,8 @@ impl PayNode {
         };
         let committee = state.hand_over.as_ref().map_or(self.committee.clone(), |last| last.successor().unwrap());
         let header = SnapshotHeader::genesis(&committee, parts.digest(), parts.supply);
-        let header = SnapshotHeader { epoch: Epoch(committee.since().0 + 1), lamport: Lamport(9), ..header };
+        let header =
+            SnapshotHeader { epoch: Epoch(committee.since().0 + 1 + state.idle_epochs), lamport: Lamport(9), ..header };
         let signatures = self.keys.iter().zip(0..2).map(|(key, replica)| {
             let signed = header.sign(ReplicaIndex(replica), &Keys(SecretKey::clone(key), jub(key)));
             schema::HeaderSignature {
@@ -477,12 +492,25 @@ impl PayNode {
         }
     }
 
+    fn payer_receipts(&self, before: u64, limit: u64) -> Result<schema::PayerReceipts, CallError> {
+        let (applied, first_kept) = (self.applied(), self.state().first_kept);
+        let kept = applied.get(first_kept as usize..before as usize).filter(|kept| !kept.is_empty());
+        let kept = kept.ok_or_else(|| RpcError::new(ErrorKind::Pruned, "deleted"))?;
+        let receipts =
+            kept.iter().rev().take(limit as usize).map_while(|signed| self.receipt(signed.payment.id()).ok());
+        let receipts: Vec<_> = receipts.map(HexBytes).collect();
+        let void = receipts.is_empty().then(|| self.signed_state().seq(&kept.last().unwrap().payment.slot()));
+        Ok(schema::PayerReceipts { receipts, void })
+    }
+
     /// Answers a request of the client library.
     pub fn answer(&self, query: Query<'_>) -> Result<Value, CallError> {
         Ok(match query {
             Query::Account(address) => json!(self.account(&address.to_string())?),
             Query::Submit(signed, ..) => json!(self.submit(signed)?),
             Query::Receipt(id) => json!({ "receipt": hex::encode(self.receipt(id)?) }),
+            Query::Outcome(..) => return Err(RpcError::new(ErrorKind::Timeout, "this node runs no objects").into()),
+            Query::PayerReceipts(_, before, limit) => json!(self.payer_receipts(before.0, limit)?),
             Query::Proof(address) => json!(self.proof(&address.to_string())?),
             Query::SeqProof(id) => json!(self.seq_proof(id)?),
             Query::HandOvers(shard) => json!(self.hand_overs(shard)?),
@@ -498,6 +526,9 @@ impl PayNode {
             "smt_getGenesis" => json!(self.genesis()?),
             "smt_getAccount" => json!(self.account(&text("address"))?),
             "smt_getAccountHistory" => json!(self.history()?),
+            "smt_getPayerReceipts" => {
+                json!(self.payer_receipts(text("before").parse().unwrap(), params["limit"].as_u64().unwrap())?)
+            }
             "smt_getProof" => json!(self.proof(&text("address"))?),
             "smt_getSeqProof" => json!(self.seq_proof(id())?),
             "smt_faucet" => json!(self.give(&serde_json::from_value(params.clone()).unwrap())?),

@@ -31,6 +31,38 @@ async fn hundreds_of_watches_share_a_socket_and_unsubscribe() {
 }
 
 #[tokio::test]
+async fn joined_answers_come_only_when_a_change_is_complete() {
+    let news = |id: &str, answer: &str, more: bool| {
+        let event = json!({ "ordinal": "1", "answer": answer });
+        json!({ "method": "smt_subscription", "params": { "subscription": id, "event": event, "more": more } })
+    };
+    let stand_in = StandIn::new(move |call| {
+        let method = call["params"]["method"].as_u64().filter(|_| call["method"] == SUBSCRIBE)?.to_string();
+        let mut messages = vec![result(call, json!({ "subscription": method })), news(&method, "00", false)];
+        if method == "3" {
+            // The first change ends with the answer of another watch, and the last one never ends.
+            let changes =
+                [("1", "01", true), ("3", "01", true), ("9", "01", false), ("2", "02", false), ("1", "03", true)];
+            messages.extend(changes.map(|(id, answer, more)| news(id, answer, more)));
+        }
+        Some(messages)
+    })
+    .await;
+    let connection = stand_in.connection();
+    let (own, foreign) = (object(&connection), object(&connection));
+    let ask = |method| own.ask::<u8>(method, &[]);
+    let mut joined = ask(1).and(ask(2).and(ask(3))).watch();
+    for expected in [(0, (0, 0)), (1, (0, 1)), (1, (2, 1))] {
+        assert_eq!(joined.next().await, Some(Ok(expected)));
+    }
+    assert_eq!(joined.next_within(SHORT / 10).await.unwrap().unwrap_err().kind, "timeout");
+    drop(joined);
+    stand_in.sees("smt_unsubscribe", 3).await;
+    assert_eq!(ask(4).and(ask(5)).and(ask(6)).get().await, Ok(((0, 0), 0)));
+    assert_eq!(ask(1).and(foreign.ask::<u8>(2, &[])).get().await.unwrap_err().kind, "invalid_value");
+}
+
+#[tokio::test]
 async fn a_watch_outlasts_a_timeout_and_fails_after_close() {
     let connection = echoing().await.connection();
     let watch = || object(&connection).ask::<(u8,)>(1, &[&5u8]).watch();

@@ -138,7 +138,7 @@ impl Shard {
             voids: Bounded::default(),
             consumed: Bounded::default(),
             lamport: Lamport(epoch),
-            dense: DenseTime::ZERO,
+            dense: DenseTime { time_us: self.next_time_us(), ..DenseTime::ZERO },
             log: LogHead { end: LogPoint { position: self.ledger.ran(), entry: Digest::ZERO }, ..LogHead::default() },
             announced: None,
         };

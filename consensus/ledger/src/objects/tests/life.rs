@@ -132,13 +132,12 @@ fn strangers_use_up_only_the_lobbys_own_units_and_those_come_back() {
 }
 
 #[test]
-fn creations_count_as_messages_and_getters_make_none() {
+fn getters_create_and_destroy_nothing() {
     let mut trial = Trial::default();
     let lobby = trial.publish(&lobby("")).and_then(|program| trial.create(&program)).unwrap();
     for method in [OPEN_TWO, CLOSE] {
         assert_eq!(kind(trial.live.query(&lobby, method, &[], 0, None).unwrap().outcome), "read_only");
     }
-    assert_eq!((0..600).position(|_| kind(trial.call(lobby, OPEN_TWO, &[]).0) == "busy"), Some(500));
 }
 
 #[test]

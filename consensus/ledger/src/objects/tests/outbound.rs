@@ -14,7 +14,7 @@ fn credit(payee: Address, amount: u64, content: Content) -> Credit {
 }
 
 fn message(to: Address, method: u32, arguments: &impl Serialize) -> Credit {
-    credit(to, 0, Content::Message(method, Bounded::truncated(cbor(arguments))))
+    credit(to, 0, Content::Memo(smt_types::payment::call_memo(method, &cbor(arguments)).unwrap()))
 }
 
 fn kind(outcome: &Outcome) -> &str {
@@ -38,7 +38,7 @@ impl World {
 
     /// A cut brings credits, and they run.
     fn bring(&mut self, credits: &[Credit]) -> Vec<Ran> {
-        self.live.apply(queue::arrivals(Epoch(1), 0, credits));
+        self.live.apply(queue::arrivals(Epoch(1), self.live.time_us(), credits));
         self.work()
     }
 
@@ -51,9 +51,9 @@ impl World {
 
     /// Held, planned, rung, told, heard, faults.
     fn counts(&self, trader: Address) -> [u64; 6] {
-        let (counts, balance): ([u64; 6], u64) = self.read(trader, 1, &NONE);
+        let (counts, balance): ([u64; 8], u64) = self.read(trader, 1, &NONE);
         assert_eq!(counts[0], balance, "the program has counted its money as the ledger has");
-        counts
+        *counts.first_chunk().unwrap()
     }
 
     /// The first of a chain pays 1 and calls the next. Each ends as its number says.
@@ -72,13 +72,15 @@ fn a_payment_that_is_not_accepted_goes_back_whole_and_only_once() {
     let others = [counter, world.live.registry, Address::of_object([1; 32])].map(|object| (object, 10));
     for (object, amount) in [(trader, 11), (trader, 12), (trader, 13)].into_iter().chain(others) {
         let [ran] = &world.bring(&[credit(object, amount, Content::Memo(memo.clone()))])[..] else { panic!() };
-        let sent: Vec<_> =
-            ran.notes.sent.iter().map(|back| (back.payee, back.amount.0, back.content.clone())).collect();
-        assert_eq!(sent, [(PAYER, amount, Content::Returned(memo.clone()))]);
+        let sent = ran.notes.sent.iter().map(|back| (back.payee, back.amount.0, back.outcome().unwrap().is_err()));
+        assert_eq!(Vec::from_iter(sent), [(PAYER, amount, true)]);
         assert_eq!(world.live.balance(&object), Amount::ZERO);
         assert_ne!(ran.notes.sent[0].payment, PaymentId(Digest::ZERO));
     }
-    assert_eq!(world.bring(&[credit(counter, 7, Content::Returned(memo))])[0].notes.sent, []);
+    // A reply gets no reply, whether or not it finds an object.
+    let replies =
+        [counter, Address::of_object([1; 32])].map(|object| credit(object, 7, Content::refusal("destroyed", "")));
+    assert_eq!(world.bring(&replies), []);
     assert_eq!(world.live.balance(&counter), Amount(7));
 }
 
@@ -97,30 +99,10 @@ fn what_finds_no_object_goes_back_without_a_turn_or_a_row() {
     let position = world.live.ran;
     let ran = world.bring(&[strays.clone(), vec![credit(trader, 100, Content::default())]].concat());
     assert!(world.live.ran - position <= 4, "the payment behind them takes {} entries", world.live.ran - position);
-    let returns: Vec<Credit> = strays.iter().filter_map(Credit::returned).collect();
+    let returns: Vec<Credit> =
+        strays.iter().map(|stray| stray.refused("unknown_object", "there is no such object")).collect();
     assert!(ran.iter().flat_map(|ran| &ran.notes.sent).take(1_000).eq(&returns));
     assert_eq!((world.counts(trader)[0], world.live.states.len()), (100, rows));
-}
-
-#[test]
-fn a_return_never_goes_back_and_a_program_can_count_its_messages() {
-    let mut world = World::new(Rules::OBJECTS);
-    let nobody = Address::of_object([1; 32]);
-    assert_eq!(world.bring(&[credit(nobody, 0, Content::Undelivered(1))]), []);
-    for content in [Content::Undelivered(1), Content::Returned(Bounded::default())] {
-        let [passed] = &world.bring(&[credit(nobody, 7, content)]).remove(0).notes.sent[..] else { panic!() };
-        assert!(passed.payee != PAYER && passed.amount == Amount(7) && passed.returned().is_none(), "{passed:?}");
-    }
-    let body = "(i64.store (i32.const 0) (call $undelivered)) (call $answer (i32.const 0) (i32.const 8))";
-    let program = world.publish(&smt_attacks::Source::new(&[(1, body)]).module()).unwrap();
-    let answer = world.registry(ANN, RegistryMethod::Create, &(bytes(&program.0),)).unwrap();
-    let object = Address(answer[2..].try_into().unwrap());
-    assert_eq!(
-        world.bring(&[credit(object, 9, Content::Undelivered(3)), credit(object, 0, Content::Undelivered(1))]),
-        []
-    );
-    assert_eq!(world.try_call(ANN, object, 1, &NONE).unwrap(), 4u64.to_le_bytes());
-    assert_eq!(world.live.balance(&object), Amount(9));
 }
 
 #[test]
@@ -163,6 +145,7 @@ fn a_failed_call_undoes_the_calls_that_it_has_made_and_no_others() {
         let kept = if ends.contains(&3) { 0 } else { ends.iter().take_while(|how| **how == 0).count() };
         assert_eq!(ran.outcome.is_ok(), kept > 0, "{ends:?}");
         assert!(ran.notes.sent.iter().map(|credit| &credit.payer).eq(&traders[..kept]), "{ends:?}");
+        assert!(ran.notes.calls.iter().map(|call| &call.object).eq(traders[..kept].iter().skip(1)), "{ends:?}");
         assert!(ran.notes.events.iter().map(|(object, ..)| object).eq(&traders[..kept]), "{ends:?}");
         for index in 0..3 {
             assert_eq!(world.counts(traders[index])[0], before[index] - u64::from(index < kept), "{ends:?}");
@@ -180,7 +163,8 @@ fn a_chain_has_each_object_once_and_at_most_eight() {
         (&all[..8], ""),
         (&[all[0], all[0]], "reentrant"),
         (&[all[0], all[1], all[2], all[1]], "reentrant"),
-        (&[all[0], (PAYER, 0)], "unknown_object"),
+        (&[all[0], (PAYER, 0)], "other_family"),
+        (&[all[0], (super::quotas::key(ANN), 0)], "unknown_object"),
         (&[all[0], (world.live.registry, 0)], "not_allowed"),
     ] {
         assert_eq!(world.relay(chain).outcome, Ok(cbor(&kind)));
@@ -191,14 +175,14 @@ fn a_chain_has_each_object_once_and_at_most_eight() {
 }
 
 #[test]
-fn a_call_does_not_reach_into_another_shard() {
-    let object = Address::of_object([1; 32]);
-    for shard in ShardAddress::all(1) {
-        let live = LiveObjects::new(shard, smt_types::Limits::DEVELOPMENT, Rules::OBJECTS, States::new(), 0);
-        let mut call = Call::new(Context::default(), &live.states, MAX_FUEL);
-        call.objects = Some(Box::new(live));
-        let refusal = if shard.contains(&object) { "unknown_object" } else { "other_shard" };
-        assert_eq!(kind(&call.invoke(object, 1, &cbor(&NONE)).unwrap()), refusal);
+fn a_call_stays_within_a_family_even_if_there_is_one_shard() {
+    let mut world = World::new(Rules::OBJECTS);
+    let (trader, program) = (world.trader(), bytes(&program_hash(&module("trader")).0));
+    let of_bob = |answer: Outcome| Address(*answer.unwrap().last_chunk().unwrap());
+    let apart = of_bob(world.registry(BOB, RegistryMethod::Create, &(&program,)));
+    let near = of_bob(world.registry(BOB, RegistryMethod::Create, &(&program, bytes(NO_ARGUMENTS), bytes(&trader.0))));
+    for (other, kind) in [(apart, "other_family"), (near, "")] {
+        assert_eq!(world.relay(&[(trader, 0), (other, 0)]).outcome, Ok(cbor(&kind)));
     }
 }
 
@@ -261,7 +245,7 @@ fn payments_and_messages_wait_for_an_upgrade_which_cannot_pay() {
     let upgrade = (bytes(&trader.0), bytes(&program_hash(&module("trader")).0));
     for (number, error) in [(0, ""), (1, "`upgrade` cannot pay, send, call or schedule")] {
         let credits = [credit(trader, 10, Content::default()), message(trader, 5, &(number,))];
-        world.live.apply(queue::arrivals(Epoch(1), 0, &credits));
+        world.live.apply(queue::arrivals(Epoch(1), world.live.time_us(), &credits));
         world.items(vec![Item::Deliver { epoch: Epoch(1) }]);
         world.registry(ANN, RegistryMethod::Upgrade, &upgrade).unwrap();
         assert!(world.live.is_upgrading());
@@ -299,7 +283,7 @@ fn cuts_and_entries_give_the_same_states_in_every_order() {
         let execute = |((end, after), epoch)| {
             let ran = (objects.live().ran - first) as usize;
             entries[ran..after].iter().for_each(|entry| drop(objects.run(entry)));
-            let sent = (objects.sent(point(end)), objects.room(point(end)));
+            let sent = objects.sent(point(end));
             let mut settlement = objects.settle(point(end), queue::arrivals(Epoch(epoch), epoch, &credits));
             objects.enter(&mut settlement, usize::MAX);
             objects.finish(Epoch(epoch), settlement);
@@ -327,18 +311,6 @@ fn an_upgrade_keeps_scheduled_methods_and_a_sealed_object_has_none() {
     assert_eq!(kind(&world.registry(BOB, RegistryMethod::Seal, &seal)), "not_owner");
     world.registry(ANN, RegistryMethod::Seal, &seal).unwrap();
     assert_eq!(kind(&world.registry(ANN, RegistryMethod::Upgrade, &upgrade)), "sealed");
-}
-
-#[test]
-fn messages_have_a_rate() {
-    let mut world = World::new(Rules::OBJECTS);
-    let object = world.create("trader");
-    let mut call = Call::new(Context { object, ..Context::default() }, &world.live.states, u64::MAX);
-    call.objects = Some(Box::new(world.live.clone()));
-    for (time_us, count) in [(0, 1_000), (1_000_000, 100), (3_600_000_000, 1_000)] {
-        call.context.time_us = time_us;
-        assert_eq!((0..2_000).filter(|_| call.message(object, 5, Vec::new()).is_ok()).count(), count);
-    }
 }
 
 #[test]
@@ -372,6 +344,7 @@ fn a_payment_of_an_object_costs_the_fee_and_a_message_does_not() {
     world.bring(&[credit(object, 100, Content::default())]);
 
     world.live.limits = smt_types::Limits::PUBLIC;
+    world.live.apply([(size::quota_key(&object), size::row(&Quota { units: 1, ..Quota::default() }))].into());
     for method in [2, 3] {
         assert_eq!(kind(&world.try_call(ANN, object, method, &NONE)), "insufficient_funds");
     }

@@ -45,22 +45,25 @@ pub(super) struct Market {
     pub(super) accounts: BTreeMap<Address, u64>,
     /// What keys have got from objects.
     pub(super) paid: Vec<(Address, u64)>,
+    /// All that objects have sent, unless a test has passed it on.
+    pub(super) outbox: Vec<Credit>,
 }
 
 impl Market {
     pub(super) fn new(prices: Option<Prices>) -> Market {
         let mut world = World::new(Rules::OBJECTS);
         world.live.limits = Limits { prices, ..Limits::DEVELOPMENT };
-        Market { world, accounts: BTreeMap::new(), paid: Vec::new() }
+        Market { world, accounts: BTreeMap::new(), paid: Vec::new(), outbox: Vec::new() }
     }
 
     pub(super) fn items(&mut self, items: Vec<Item>) -> Vec<Ran> {
         let ran = self.world.items(items);
         for credit in ran.iter().flat_map(|ran| &ran.notes.sent) {
-            let fee = if matches!(credit.content, Content::Memo(_)) { self.world.live.limits.fee().0 } else { 0 };
+            let fee = credit.fee(self.world.live.limits.fee()).0;
             let account = self.accounts.entry(credit.payer).or_default();
             *account = account.checked_sub(credit.amount.0 + fee).expect("an object spends only what it has");
-            self.paid.push((credit.payee, credit.amount.0));
+            self.paid.extend(credit.has_money().then_some((credit.payee, credit.amount.0)));
+            self.outbox.push(credit.clone());
         }
         self.world.live.audit(|object| Amount(self.accounts.get(object).copied().unwrap_or(0))).unwrap();
         ran
@@ -84,7 +87,11 @@ impl Market {
         let (seq, payment) = (Seq(0), PaymentId(Digest::ZERO));
         let credit = Credit { payer: key(ANN), seq, payment, payee, amount: Amount(amount), content };
         *self.accounts.entry(payee).or_default() += amount * count as u64;
-        self.world.live.apply(queue::arrivals(Epoch(self.world.live.ran), 0, &vec![credit; count]));
+        self.world.live.apply(queue::arrivals(
+            Epoch(self.world.live.ran),
+            self.world.live.time_us(),
+            &vec![credit; count],
+        ));
     }
 
     /// Pays the registry. Returns what comes back.
@@ -123,11 +130,11 @@ impl Market {
         self.registry(caller, RegistryMethod::Upgrade, &(bytes(&object.0), bytes(&program_hash(module).0)))
     }
 
-    fn release(&mut self, caller: u8, holder: Address, units: u32) -> Outcome {
+    pub(super) fn release(&mut self, caller: u8, holder: Address, units: u32) -> Outcome {
         self.registry(caller, RegistryMethod::Release, &(bytes(&holder.0), units))
     }
 
-    fn remove(&mut self, caller: u8, object: Address) -> Outcome {
+    pub(super) fn remove(&mut self, caller: u8, object: Address) -> Outcome {
         self.registry(caller, RegistryMethod::Remove, &(bytes(&object.0),))
     }
 
@@ -170,7 +177,7 @@ fn a_payment_buys_units_at_a_rising_price_and_the_rest_goes_back() {
 }
 
 #[test]
-fn an_object_that_buys_units_gets_its_change_although_its_queue_is_full() {
+fn an_object_that_buys_units_gets_its_change_with_the_answer() {
     let (mut market, object) = Market::with_object();
     let (registry, memo) = (market.world.live.registry, funding_memo(&key(BOB), Some(1)));
     let (seq, payment, content) = (Seq(0), PaymentId(Digest::ZERO), Content::Memo(Bounded::truncated(memo.into())));
@@ -178,13 +185,8 @@ fn an_object_that_buys_units_gets_its_change_although_its_queue_is_full() {
     *market.accounts.entry(registry).or_default() += 5_000;
     market.world.live.apply(queue::arrivals(Epoch(1), 0, &[credit]));
     let items = vec![Item::Deliver { epoch: Epoch(1) }, Item::Due { object: registry, call: 2 }];
-    let change = market.items(items).remove(0).notes.sent;
-    market.bring(object, 1, "", 100);
-    *market.accounts.entry(object).or_default() += change[0].amount.0;
-    let epoch = Epoch(market.world.live.ran + 1);
-    market.world.live.apply(queue::arrivals(epoch, 0, &change));
-    market.items(vec![Item::Deliver { epoch }]);
-    assert_eq!(market.world.live.balance(&object), Amount(5_000 - 200));
+    let [reply] = &market.items(items).remove(0).notes.sent[..] else { panic!() };
+    assert!(reply.amount == Amount(5_000 - 200) && reply.outcome().unwrap().is_ok(), "{reply:?}");
 }
 
 #[test]
@@ -271,17 +273,12 @@ fn only_the_built_in_object_whose_calls_cost_a_fee_has_weight() {
 }
 
 #[test]
-fn arrivals_fill_a_quarter_of_a_quota() {
+fn waiting_messages_take_nothing_of_a_quota() {
     let (mut market, object) = Market::with_object();
-    market.bring(object, 1, "", 100);
-    assert!(market.step());
-    assert!((UNIT_BYTES / 5..=UNIT_BYTES / 4).contains(&market.world.live.usage(&object).arrivals));
-    market.work();
-    assert_eq!(
-        market.world.live.balance(&object).0 + market.paid.len() as u64,
-        101,
-        "with the change of Ann's purchase"
-    );
+    let usage = market.world.live.usage(&object);
+    market.bring(object, 1, "", 200);
+    assert!(market.step() && market.world.live.usage(&object) == usage);
+    (0..50).for_each(|_| _ = market.step());
     assert_eq!(kind(market.remove(ANN, object)), "not_empty");
 }
 
@@ -299,7 +296,6 @@ fn without_prices_the_uploads_of_a_stranger_hinder_nobody_else() {
     market.work();
     market.remove(ANN, object).unwrap();
     market.work();
-    assert_eq!(market.world.live.former_owner(&object), Some(key(ANN)));
     assert_eq!(market.world.live.uploads(&key(BOB), 9), [Digest::ZERO]);
     market.registry(BOB, RegistryMethod::RemoveProgram, &(bytes(&[0; 32]),)).unwrap();
     market.publish(BOB, &filler(2)).unwrap();

@@ -36,8 +36,7 @@ fn unit_tests_have_the_prices_and_limits_of_the_network() {
     assert_eq!(limits::EVENT_BYTES_MAX, call::MAX_EVENT_BYTES);
     assert_eq!(limits::SCHEDULED_MAX, outbound::SCHEDULED_MAX as usize);
     assert_eq!(limits::CHAIN_MAX, outbound::CHAIN_MAX);
-    assert_eq!(limits::MESSAGE_MS * 1_000, outbound::MESSAGE_US);
-    assert_eq!(limits::MESSAGE_BURST, outbound::MESSAGE_BURST);
+    assert_eq!(limits::SENT_BYTES_MAX, smt_types::payment::MAX_SENT_BYTES);
     assert_eq!(limits::BACK_OFF_MS_MAX * 1_000, queue::BACK_OFF_US_MAX);
 }
 

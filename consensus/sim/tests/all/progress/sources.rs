@@ -104,14 +104,16 @@ fn a_cut_takes_in_no_more_money_than_there_is() {
 }
 
 #[test]
-fn a_message_comes_from_an_object_and_without_money() {
+fn only_objects_send_replies_and_messages_without_money() {
     let (from, to) = (built_in(Lab::new(1).shape.shards[0]), built_in(Lab::new(1).shape.shards[1]));
-    let message = Content::Message(3, Bounded::default());
+    let message = Content::Memo(smt_types::payment::call_memo(3, &[]).unwrap());
     for (payer, amount, content, is_taken) in [
         (Some(from), 0, message.clone(), true),
         (None, 0, message.clone(), false),
-        (Some(from), 1, message, false),
-        (Some(from), 0, Content::Undelivered(2), false),
+        (None, 1, message, true),
+        (Some(from), 0, Content::default(), false),
+        (Some(from), 0, Content::Answer(Bounded::default()), true),
+        (None, 1, Content::refusal("forged", ""), false),
     ] {
         let mut lab = without_the_source(3);
         let plain = credit(&lab, 1, 0, amount);

@@ -1,0 +1,49 @@
+// Replies whose method has failed. Each stays pending, with its money, until somebody runs it again.
+import { useState } from "preact/hooks";
+import { type SmtError } from "../../../../sdk/typescript/src/index.js";
+import { unsigned } from "../../../../sdk/typescript/src/object.js";
+import { asError } from "../net.js";
+import { Address, Card, type Column, Foreign, href, Reported, Table } from "../ui.js";
+import { announceChange, requirePinForKeyFile, useBench } from "./bench.js";
+import { methodName, RETRY } from "./description.js";
+import { Failure } from "./failure.js";
+
+export interface FailedReply {
+  number: string;
+  to: string;
+  method: number;
+  kind: string;
+  ordinal: string;
+}
+
+function Retry({ number }: FailedReply) {
+  const bench = useBench();
+  const [last, setLast] = useState<{ busy?: true; error?: SmtError }>({});
+  const send = async () => {
+    requirePinForKeyFile(bench);
+    await bench.connection.calls().make(bench.caller.signer, unsigned(bench.address, RETRY, [BigInt(number)]));
+  };
+  const run = async () => {
+    setLast({ busy: true });
+    setLast(await send().then(() => ({}), (error) => ({ error: asError(error) })));
+    announceChange(bench);
+  };
+  return <><button type="button" class="small" disabled={last.busy} onClick={run}>Run again</button>{last.error && <div><Failure of={last.error} /></div>}</>;
+}
+
+const NOTE = "The method that takes each of these replies has failed. Anybody can run it again once the cause is gone.";
+
+export function FailedReplies({ of }: { of: FailedReply[] }) {
+  const { address, description } = useBench();
+  const columns: Column<FailedReply>[] = [
+    { name: "Method", cell: ({ method, ordinal }) => <a href={href("object", address, ordinal)}><code><Foreign text={methodName(description, method)} /></code></a> },
+    { name: "Reply from", cell: ({ to }) => <Address of={to} /> },
+    { name: "Error", wide: true, cell: ({ kind }) => <span class="trouble"><Foreign text={kind} /></span> },
+    { name: "Action", cell: (reply) => <Retry {...reply} /> },
+  ];
+  return (
+    <Card id="failed-replies" title="Failed replies" note={NOTE} flush actions={<Reported />}>
+      <Table label="Failed replies" rows={of} keyOf={({ number }) => number} columns={columns} />
+    </Card>
+  );
+}

@@ -1,0 +1,124 @@
+//! Proves what this shard's history records: credits, among them the replies to keys' payments, and the outcomes of operations.
+
+use super::accounts::Accounts;
+use crate::context;
+use crate::getters::{self, Turn};
+use crate::node::{self, Node};
+use crate::proofs::paths::Paths;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema;
+use smt_api::wire::HexBytes;
+use smt_consensus::archive;
+use smt_ledger::history::{SeqProof, StoredHistory, Transactions};
+use smt_store::disk::Committed;
+use smt_types::log::position_of;
+use smt_types::proof::{HistoryReceipt, Record};
+use smt_types::{Bounded, Canonical as _, Digest, Epoch, OperationId, PaymentId};
+use std::sync::Arc;
+
+/// Makes history receipts.
+pub(crate) struct Records {
+    pub(crate) node: Node,
+    pub(crate) paths: Arc<Paths>,
+    pub(crate) accounts: Arc<Accounts>,
+}
+
+impl Records {
+    /// Waits until a cut has recorded the reply to a payment, and proves it.
+    pub(crate) async fn get_outcome(&self, params: schema::OutcomeQuery) -> Result<schema::MessageOutcome, RpcError> {
+        let id = PaymentId::from(params.id).reply();
+        let Ok(epoch) = tokio::time::timeout_at(context::deadline(), self.until_recorded(&id)).await else {
+            // Another replica may know more, if this one is behind.
+            self.node.check_fresh()?;
+            return Err(RpcError::new(ErrorKind::Timeout, format!("the payment has no outcome yet{}", self.caveat())));
+        };
+        let receipt = self.prove_credit(id, epoch).await?;
+        let object = self.node.address(&params.object)?;
+        let outcome = match &receipt.record {
+            Record::Credit(reply) if reply.payer == object => reply.outcome(),
+            _ => return Err(RpcError::new(ErrorKind::InvalidParams, "this payment has gone to another object")),
+        };
+        let answer = outcome.clone().and_then(Result::ok).map(|answer| HexBytes(answer.to_vec()));
+        let refusal = outcome.and_then(Result::err).map(|(kind, text)| schema::Refusal { kind, text });
+        Ok(schema::MessageOutcome { answer, refusal, receipt: HexBytes(receipt.to_bytes()) })
+    }
+
+    pub(crate) async fn get_history_receipt(
+        &self,
+        params: schema::RecordQuery,
+    ) -> Result<schema::ReceiptReply, RpcError> {
+        let receipt = match self.accounts.credited_epoch(&params.id.into()).await {
+            Some(epoch) => self.prove_credit(params.id.into(), epoch).await?,
+            // The receipt would show the events of other owners' objects.
+            None if self.node.view.genesis.is_closed() => {
+                let text = "no cut has a credit with this id, and a closed network gives no receipts for operations";
+                return Err(RpcError::new(ErrorKind::NotYet, text));
+            }
+            None => {
+                let unknown =
+                    || RpcError::new(ErrorKind::NotYet, format!("no cut has a record with this id{}", self.caveat()));
+                let (epoch, record) = self.operation(OperationId(Digest(params.id.0))).ok_or_else(unknown)?;
+                self.prove(epoch, |_| Some(record)).await?
+            }
+        };
+        Ok(schema::ReceiptReply { receipt: HexBytes(receipt.to_bytes()) })
+    }
+
+    /// What a client has to know if a record is not found.
+    fn caveat(&self) -> String {
+        match self.node.first_kept() {
+            Epoch(0) => String::new(),
+            first => format!(", unless it is from before epoch {first}, which this node does not keep"),
+        }
+    }
+
+    /// The epoch whose cut records a credit. It looks again after each new header.
+    async fn until_recorded(&self, id: &PaymentId) -> Epoch {
+        loop {
+            let mut headers = self.node.handle.events.headers();
+            if let Some(epoch) = self.accounts.credited_epoch(id).await {
+                return epoch;
+            }
+            // The headers of other shards come this way too.
+            while headers.recv().await.is_ok_and(|certified| !self.node.is_in(certified.header.shard)) {}
+        }
+    }
+
+    /// The record of an operation that is in a cut, and the epoch of that cut.
+    fn operation(&self, id: OperationId) -> Option<(Epoch, Record)> {
+        let reader = self.node.committed();
+        let (ordinal, outcome) = archive::outcome(&reader, &id)?;
+        let (epoch, ..) = archive::log_cut(&reader, position_of(ordinal).0)?;
+        Some((epoch, Record::of_operation(id, ordinal, &outcome, &archive::notes(&reader, &id).events)))
+    }
+
+    async fn prove_credit(&self, id: PaymentId, epoch: Epoch) -> Result<HistoryReceipt, RpcError> {
+        self.prove(epoch, move |transactions| transactions.credit(&id).cloned().map(Record::Credit)).await
+    }
+
+    /// Proves the record that `find` takes from the transactions of an epoch, with the newest certified header.
+    async fn prove(
+        &self,
+        epoch: Epoch,
+        find: impl FnOnce(&Transactions) -> Option<Record> + Send + 'static,
+    ) -> Result<HistoryReceipt, RpcError> {
+        let (certified, parts) = self.node.at_certified(|replica| Some(replica.ledger().parts())).await?;
+        let (header, signatures) = (certified.header, certified.signatures);
+        let succession = self.node.view.roster.of(header.shard);
+        let earlier = succession.iter().flat_map(|all| all.hand_overs()).filter(|one| one.header.epoch < header.epoch);
+        let hand_overs = Bounded::truncated(earlier.cloned().collect());
+        let (paths, handle) = (self.paths.clone(), self.node.handle.clone());
+        // Reading an epoch may take a tenth of a second.
+        let prove = move || {
+            let (transactions, reader) = (paths.transactions_of(epoch)?, Committed(handle.store()));
+            let record = find(&transactions)?;
+            let slot = transactions.prove_leaf(&record.key(), &StoredHistory::new(&reader, header.epoch)).ok()?;
+            let (mark, proof) = (HistoryReceipt::MARK, SeqProof { parts, slot });
+            let receipt = HistoryReceipt { mark, header, signatures, hand_overs, proof, record };
+            // Rows may be missing if this node has not executed the epoch itself.
+            receipt.check_path().is_ok().then_some(receipt)
+        };
+        let missing = || node::pruned("this node has deleted what it needs to prove that", self.node.first_kept());
+        getters::run(Turn::Receipts, prove).await?.ok_or_else(missing)
+    }
+}

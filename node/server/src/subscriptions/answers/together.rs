@@ -1,0 +1,143 @@
+//! Sends the answers of a [`Group`] when they all belong to one state.
+//!
+//! Watches run at their own pace, because other clients share them. When one has a new answer, the group waits for those whose keys have
+//! changed too. Usually all their answers then hold in one state. If the object changes faster than its getters run, they may never do
+//! so. The group then runs the getters itself, on one state and at its client's expense. So no watch ever waits for a group.
+
+use super::{Answers, is_same, next_version};
+use crate::forwarder::Request;
+use crate::live::Query;
+use crate::live::groups::{Group, Member};
+use crate::live::watches::Run;
+use crate::{context, lock};
+use smt_api::error::RpcError;
+use smt_api::subscription::Version;
+use smt_api::wire::HexBytes;
+use smt_replica::peers::forwarded::{EVALUATE_ALL, Evaluations, Getter, Getters};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+/// After this time a group begins anew, so that it keeps no old state in memory and outlasts a false ordinal.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// Pause after a group has failed to run its getters.
+const RETRY: Duration = Duration::from_millis(250);
+
+impl Answers {
+    /// Runs in the context of the group's client, until the future is dropped.
+    pub(super) async fn serve_group(&self, group: &Group) {
+        let mut after = 0;
+        loop {
+            group.news.notified().await;
+            // A member without a first answer shows nothing, so the others need not wait for it.
+            let with_run = |member: &Arc<Member>| Some((member.clone(), lock(&member.state).run.clone()?));
+            let runs: Vec<_> = lock(&group.members).iter().filter_map(with_run).collect();
+            // A lone member only passes on an answer that its watch has paid for.
+            let payer = if runs.len() > 1 { context::payer() } else { Default::default() };
+            match timeout(PATIENCE, payer.meter(Box::pin(self.send_together(group, runs, after)))).await {
+                Ok(Some(ordinal)) => after = ordinal,
+                _ => group.news.notify_one(),
+            }
+        }
+    }
+
+    /// Sends the answers of one state that is not older than the ordinal `after`, and returns its ordinal. `None` asks for another try.
+    async fn send_together(&self, group: &Group, mut runs: Vec<(Arc<Member>, Arc<Run>)>, after: u64) -> Option<u64> {
+        let newest = |runs: &[(_, Arc<Run>)]| runs.iter().map(|(_, run)| run.ordinal).fold(after, u64::max);
+        let wanted = newest(&runs);
+        for (member, run) in &mut runs {
+            while run.ordinal < wanted && !run.holds_at(wanted).await {
+                let next = lock(&member.state).run.clone()?;
+                if Arc::ptr_eq(&std::mem::replace(run, next), run) {
+                    group.ran.notified().await;
+                }
+            }
+        }
+        let (ordinal, mut own) = self.agree(&runs, newest(&runs)).await?;
+        // A watch may never see the state that the group has read, and so would not report that the answer has changed back.
+        if !own.is_empty() {
+            group.news.notify_one();
+        }
+        let mut changes = Vec::new();
+        for (index, (member, run)) in runs.iter().enumerate() {
+            let mut version = own.remove(&index).unwrap_or_else(|| run.version.clone());
+            if runs.len() > 1 {
+                version = prepare(member, version).await;
+            }
+            changes.extend(member.lacks(&version).then_some((member, version)));
+        }
+        let _together = runs.first().map(|(member, _)| member.sink.outlet().lock());
+        for (member, version) in changes {
+            member.sink.send_answer(ordinal, version.clone());
+            lock(&member.state).sent = Some(version);
+        }
+        Some(ordinal)
+    }
+
+    /// Finds a state from `ordinal` on in which all answers are known. Returns its ordinal, and by index the answers that replace runs.
+    async fn agree(
+        &self,
+        runs: &[(Arc<Member>, Arc<Run>)],
+        mut ordinal: u64,
+    ) -> Option<(u64, BTreeMap<usize, Arc<Version>>)> {
+        let mut own = BTreeMap::new();
+        loop {
+            let mut stale = BTreeSet::new();
+            for (index, (_, run)) in runs.iter().enumerate() {
+                stale.extend((!run.holds_at(ordinal).await).then_some(index));
+            }
+            if stale.iter().all(|index| own.contains_key(index)) {
+                own.retain(|index, _| stale.contains(index));
+                return Some((ordinal, own));
+            }
+            // The first try runs the getters that are changing. The second runs all, so there is no third.
+            let chosen = runs.iter().enumerate().filter(|(index, (member, run))| {
+                !own.is_empty() || stale.contains(index) || member.lacks(&run.version)
+            });
+            let (indexes, queries): (Vec<_>, Vec<_>) =
+                chosen.map(|(index, (member, _))| (index, member.query.clone())).unzip();
+            let found = self.run_getters(&queries, ordinal).await.ok();
+            let Some(found) = found.filter(|found| found.ordinal >= ordinal && found.outcomes.len() == queries.len())
+            else {
+                sleep(RETRY).await;
+                return None;
+            };
+            let versions = found.outcomes.into_iter().map(|outcome| Arc::new(Version::new(outcome.map(|hex| hex.0))));
+            (ordinal, own) = (found.ordinal, indexes.into_iter().zip(versions).collect());
+        }
+    }
+
+    async fn run_getters(&self, queries: &[Arc<Query>], after: u64) -> Result<Evaluations, RpcError> {
+        let getter = |query: &Arc<Query>| Getter {
+            method: query.method,
+            arguments: HexBytes(query.arguments.clone()),
+            caller: query.caller.map(|caller| caller.0),
+        };
+        let object = queries.first().map(|query| query.object).unwrap_or_default();
+        let getters = Getters { object: object.0, getters: queries.iter().map(getter).collect(), after };
+        let shard = object.shard(self.node.level());
+        if self.node.is_replica_of(shard) {
+            return self.objects.evaluate_all(getters).await;
+        }
+        self.forwarder.ask_shard(shard, &Request::query(EVALUATE_ALL, &getters)).await
+    }
+}
+
+/// Charges a member for an answer. Returns the answer with a patch that fits, although the member may have skipped some of its watch's.
+async fn prepare(member: &Member, version: Arc<Version>) -> Arc<Version> {
+    if lock(&member.state).charge.as_ref().is_none_or(|charge| charge.bytes() < version.bytes()) {
+        let charge = member.sink.hold(version.bytes());
+        lock(&member.state).charge = charge;
+    }
+    let sent = lock(&member.state).sent.clone();
+    match sent {
+        Some(sent) if sent.number == version.number || is_same(&sent.outcome, &version.outcome) => sent,
+        Some(sent) if version.patch.as_ref().is_none_or(|(base, _)| *base != sent.number) => {
+            let patched = next_version(&member.query, Some(sent), version.outcome.clone()).await;
+            Arc::new(Version { number: version.number, ..patched })
+        }
+        _ => version,
+    }
+}

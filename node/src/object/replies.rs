@@ -1,0 +1,51 @@
+//! An object's pending messages, and `object retry` for those whose reply method has failed.
+
+use super::cli::Retry;
+use super::operate::{PATIENCE, Signing};
+use super::registry::encode;
+use super::session::{Known, Session};
+use serde_json::json;
+use smt_base::output::{Exit, Failure, Report, lines};
+use smt_types::registry::RETRY;
+
+/// The lines that `object show` has about an object's pending messages, each with its label.
+pub(super) fn pending(object: &Known) -> Vec<(&'static str, String)> {
+    let count = object.info.pending;
+    let text =
+        format!("{count} {} for a reply, or for a retry", if count == 1 { "message waits" } else { "messages wait" });
+    let mut lines = Vec::from_iter((count > 0).then_some(("pending", text)));
+    lines.extend(object.info.failed_replies.iter().flatten().map(|failed| {
+        let (method, to) = (object.method_name(failed.method), &failed.to.0);
+        let text =
+            format!("`{method}` for message {} to {to}: {} at ordinal {}", failed.number, failed.kind, failed.ordinal);
+        ("failed", text)
+    }));
+    lines
+}
+
+/// Runs each reply, also after one has failed again, because replies do not depend on each other.
+pub(super) fn retry(session: &Session, signer: &Signing, flags: &Retry) -> Result<Report, Failure> {
+    let object = session.find(&flags.object)?;
+    let listed = object.info.failed_replies.iter().flatten().map(|failed| failed.number.0);
+    let numbers: Vec<u64> = flags.number.map_or_else(|| listed.collect(), |number| vec![number]);
+    let (mut text, mut retried, mut first_failure) = (Vec::new(), Vec::new(), None);
+    for number in numbers {
+        signer.announce("the retry of failed replies");
+        match signer.operate((object.address, RETRY, &encode(&(number,))?), PATIENCE) {
+            Ok(done) => {
+                text.push(format!("the reply to message {number} has run as operation {}", done.ordinal));
+                retried.push(number.to_string());
+            }
+            Err(failure) if failure.exit == Exit::Failed => {
+                text.push(format!("the reply to message {number} has not run: {}", failure.message));
+                first_failure.get_or_insert(failure);
+            }
+            Err(failure) => return Err(failure),
+        }
+    }
+    let human = if text.is_empty() { "no reply of this object has failed".to_owned() } else { lines(text) };
+    match first_failure {
+        Some(failure) => Err(Failure::text(Exit::Failed, &failure.kind, human).with("retried", retried)),
+        None => Ok(Report::new(human, json!({ "retried": retried }))),
+    }
+}

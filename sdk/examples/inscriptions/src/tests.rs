@@ -1,0 +1,82 @@
+use super::*;
+use smt_object::test::{Local, user};
+
+const ANN: Address = user(1);
+const BOB: Address = user(2);
+const CAT: Address = user(3);
+
+/// An object's address is 16 bytes and their complement.
+fn gallery() -> Address {
+    Address(std::array::from_fn(|at| if at < 16 { 1 } else { !1 }))
+}
+
+/// A seller that takes no payments.
+#[shared_object]
+pub struct Gallery {}
+
+#[shared_object]
+impl Gallery {}
+
+/// A market whose fee is 3, and the number of an inscription that the seller offers for 100.
+fn offered_by(seller: Address) -> (Local<Inscriptions>, u64) {
+    let mut market = Local::<Inscriptions>::new(user(9)).with_fee(3);
+    market.put(gallery(), Local::<Gallery>::new(user(9)));
+    let number = market.by(seller, |market| market.inscribe(b"a poem".into())).unwrap();
+    market.by(seller, |market| market.offer(number, Some(100))).unwrap();
+    (market, number)
+}
+
+fn buy(market: &mut Local<Inscriptions>, buyer: Address, amount: u64, number: u64) -> Result<(), String> {
+    market.by_paying(buyer, amount, |market| market.buy(number)).map_err(|refusal| refusal.kind)
+}
+
+#[test]
+fn the_first_buyer_gets_it_and_the_seller_gets_the_price() {
+    let (mut market, number) = offered_by(ANN);
+    for amount in [100, 104] {
+        assert_eq!(buy(&mut market, BOB, amount, number).unwrap_err(), "wrong_price");
+    }
+    buy(&mut market, BOB, 103, number).unwrap();
+    assert_eq!(buy(&mut market, CAT, 103, number).unwrap_err(), "not_for_sale");
+    assert_eq!((market.paid(), market.balance()), (&[(ANN, 100)][..], 0));
+    let held = |holder| market.get(|market| market.held_by(holder, PageRange::first(10))).items;
+    assert_eq!((held(ANN), held(BOB)), (vec![], vec![Inscription { number, author: ANN, holder: BOB, price: None }]));
+    assert_eq!(market.get(|market| market.content(number)).unwrap(), b"a poem");
+}
+
+#[test]
+fn only_the_holder_offers_or_gives_and_a_gift_ends_the_offer() {
+    let (mut market, number) = offered_by(ANN);
+    assert_eq!(market.by(BOB, |market| market.offer(number, Some(1))).unwrap_err().kind, "not_holder");
+    assert_eq!(market.by(BOB, |market| market.give(number, BOB)).unwrap_err().kind, "not_holder");
+    for proceeds in [0, u64::MAX] {
+        assert_eq!(market.by(ANN, |market| market.offer(number, Some(proceeds))).unwrap_err().kind, "bad_price");
+    }
+    market.by(ANN, |market| market.give(number, CAT)).unwrap();
+    assert_eq!(buy(&mut market, BOB, 103, number).unwrap_err(), "not_for_sale");
+}
+
+#[test]
+fn one_ordinal_numbers_one_inscription() {
+    let (mut market, first) = offered_by(ANN);
+    let twice = market.by(gallery(), |market| market.inscribe(vec![1]).and_then(|_| market.inscribe(vec![2])));
+    assert_eq!(twice.unwrap_err().kind, "taken");
+    assert!(market.by(BOB, |market| market.inscribe(vec![1; 60 << 10])).unwrap() > first);
+}
+
+#[test]
+fn a_seller_that_refuses_the_money_can_collect_it_later() {
+    let (mut market, number) = offered_by(gallery());
+    buy(&mut market, BOB, 103, number).unwrap();
+    assert_eq!(market.deliver(), []);
+    assert_eq!(market.get(|market| market.inscription(number)).unwrap().holder, BOB);
+    assert_eq!((market.get(|market| market.owed(gallery())), market.balance()), (100, 100));
+    assert_eq!(market.by(BOB, |market| market.collect(BOB)).unwrap_err().kind, "nothing_owed");
+
+    market.by(gallery(), |market| market.collect(gallery())).unwrap();
+    market.fail_next("shard_busy");
+    assert_eq!(market.deliver(), []);
+    market.by(gallery(), |market| market.collect(ANN)).unwrap();
+    assert_eq!((market.paid().last(), market.balance()), (Some(&(ANN, 94)), 0));
+    assert_eq!(market.get(|market| market.owed(gallery())), 0);
+}

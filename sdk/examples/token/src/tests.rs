@@ -1,0 +1,80 @@
+use super::*;
+use smt_object::test::{Local, user};
+
+const ANN: Address = user(1);
+const BOB: Address = user(2);
+const SHOP: Address = object_at(1);
+
+/// Sells tea for 30 tokens.
+#[shared_object]
+pub struct Shop {
+    customers: Vec<Address>,
+}
+
+#[shared_object]
+impl Shop {
+    #[mutator(1000)]
+    pub fn receive(&mut self, from: Address, amount: u64, memo: String) -> Result<()> {
+        assert!(memo != "coffee", "there is no coffee");
+        ensure!(amount == 30, "wrong_price", "tea costs 30");
+        self.customers.push(from);
+        Ok(())
+    }
+}
+
+/// An object's address is 16 bytes and their complement.
+const fn object_at(number: u8) -> Address {
+    let (mut bytes, mut at) = ([number; 32], 16);
+    while at < 32 {
+        (bytes[at], at) = (!number, at + 1);
+    }
+    Address(bytes)
+}
+
+fn gold(supply: u64) -> Local<Token> {
+    let mut gold = Local::<Token>::create(ANN, ("Gold".to_owned(), supply)).unwrap();
+    gold.put(SHOP, Local::<Shop>::new(BOB));
+    gold
+}
+
+fn balances(gold: &Local<Token>) -> [u64; 3] {
+    [ANN, BOB, SHOP].map(|holder| gold.get(|gold| gold.balance(holder)))
+}
+
+#[test]
+fn holders_transfer_what_they_have_and_no_more() {
+    let mut gold = gold(u64::MAX);
+    gold.by(ANN, |gold| gold.transfer(ANN, u64::MAX)).unwrap();
+    gold.by(ANN, |gold| gold.transfer(BOB, 10)).unwrap();
+    for amount in [0, 11, u64::MAX] {
+        assert_eq!(gold.by(BOB, |gold| gold.transfer(ANN, amount)).unwrap_err().kind, "bad_amount");
+    }
+    assert_eq!(balances(&gold), [u64::MAX - 10, 10, 0]);
+    assert_eq!(gold.events("transferred").pop(), Some(Transfer { from: ANN, to: BOB, amount: 10 }));
+}
+
+#[test]
+fn tokens_on_their_way_belong_to_nobody_until_the_receiver_accepts_them() {
+    let mut gold = gold(100);
+    gold.by(ANN, |gold| gold.transfer_and_call(SHOP, 30, "tea".into())).unwrap();
+    assert_eq!(balances(&gold), [70, 0, 0]);
+    assert_eq!(gold.deliver(), []);
+    assert_eq!(balances(&gold), [70, 0, 30]);
+    assert_eq!(gold.events("transferred").pop(), Some(Transfer { from: ANN, to: SHOP, amount: 30 }));
+    assert_eq!(gold.take::<Shop>(SHOP).get(|shop| shop.customers.clone()), [ANN]);
+}
+
+#[test]
+fn tokens_come_back_however_the_message_fails() {
+    let mut gold = gold(1_000);
+    let itself = gold.address();
+    for (to, amount, memo) in
+        [(SHOP, 30, "tea"), (SHOP, 29, "tea"), (SHOP, 30, "coffee"), (object_at(2), 30, ""), (itself, 30, "")]
+    {
+        gold.by(ANN, |gold| gold.transfer_and_call(to, amount, memo.into())).unwrap();
+    }
+    gold.fail_next("shard_busy");
+    assert_eq!(gold.deliver(), []);
+    assert_eq!(balances(&gold), [1_000, 0, 0]);
+    assert_eq!(gold.events::<Transfer>("transferred").len(), 1);
+}

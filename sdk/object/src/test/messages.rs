@@ -1,0 +1,158 @@
+//! Delivers the messages between the objects of a unit test, and their replies.
+
+use super::local::Local;
+use crate::call::{Refusal, Result};
+use crate::data::{Address, Data};
+use crate::dispatch::Object;
+use crate::ensure;
+use crate::host::limits::SENT_BYTES_MAX;
+use crate::host::machine;
+use crate::host::shard::{Content, Message};
+use crate::reach::{Arguments, Payment, Reply};
+
+impl<T: Object> Local<T> {
+    /// Runs the messages and replies of this object and those beside it, until none is left. A message to an address without an object
+    /// is refused. Returns the failures of the methods that take replies; those replies stay pending until [`Local::retry`].
+    ///
+    /// # Panics
+    /// If the objects never stop sending.
+    #[track_caller]
+    pub fn deliver(&mut self) -> Vec<Refusal> {
+        const STEPS_MAX: usize = 100_000;
+        let steps: Vec<_> = std::iter::from_fn(|| self.step()).take(STEPS_MAX).collect();
+        assert!(steps.len() < STEPS_MAX, "the objects send each other messages without end");
+        steps.into_iter().filter_map(Result::err).collect()
+    }
+
+    /// Runs only the oldest message or reply, so that a test can act between two. Returns whether there was one.
+    pub fn deliver_next(&mut self) -> bool {
+        self.step().is_some()
+    }
+
+    /// Refuses the oldest waiting message without running it, as the network does with `expired` or `shard_busy`.
+    ///
+    /// # Panics
+    /// If no message waits.
+    #[track_caller]
+    pub fn fail_next(&mut self, kind: &str) {
+        let (sender, number, _) = self.oldest(|message| message.reply.is_none()).expect("no message waits");
+        self.answer(sender, number, Err(Refusal::new(kind, "the test has failed this message")));
+    }
+
+    /// Runs the replies again whose methods have failed, and then goes on like [`Local::deliver`].
+    #[track_caller]
+    pub fn retry(&mut self) -> Vec<Refusal> {
+        let (now, objects) = (self.shard.ordinal, self.shard().objects.values_mut());
+        objects.flat_map(|object| object.pending.values_mut()).for_each(|message| _ = message.turn.get_or_insert(now));
+        self.deliver()
+    }
+
+    /// The calls that this object has sent and that have not run, oldest first: the object, the method, and the arguments.
+    pub fn messages(&self) -> Vec<(Address, u32, Vec<u8>)> {
+        let waiting = self.object().pending.values().filter(|message| message.reply.is_none());
+        let call = |message: &Message| match &message.content {
+            Content::Call(method, arguments) => Some((message.to, *method, arguments.clone())),
+            Content::Memo(_) => None,
+        };
+        waiting.filter_map(call).collect()
+    }
+
+    /// How many messages and payments of this object are pending, because their replies have not run or have failed.
+    pub fn pending(&self) -> usize {
+        self.object().pending.len()
+    }
+
+    /// The sender, the number and the content of the oldest of some messages.
+    fn oldest(&self, is_wanted: impl Fn(&Message) -> bool) -> Option<(Address, u64, Message)> {
+        let objects = self.shard.objects.iter();
+        let all = objects
+            .flat_map(|(sender, object)| object.pending.iter().map(|(number, message)| (*sender, *number, message)));
+        let wanted = all.filter(|(_, _, message)| message.turn.is_some() && is_wanted(message));
+        wanted
+            .min_by_key(|(_, _, message)| message.turn)
+            .map(|(sender, number, message)| (sender, number, message.clone()))
+    }
+
+    /// Runs the oldest message or reply, if there is one. Only a reply can fail here.
+    fn step(&mut self) -> Option<Result<()>> {
+        let (sender, number, message) = self.oldest(|_| true)?;
+        let Some(reply) = message.reply.clone() else {
+            let outcome = self.receive(message.to, sender, message.amount, &message.content);
+            self.answer(sender, number, outcome);
+            return Some(Ok(()));
+        };
+        let returned = if reply.is_err() { message.amount } else { 0 };
+        let call = self.call_for_reply(sender, &message, reply);
+        let take = || {
+            machine::receive(returned);
+            machine::end_pending(number);
+            call.map_or(Ok(()), |(method, arguments)| machine::handle(method, &arguments).map(drop))
+        };
+        let outcome = self.operate(|| machine::enter(sender, Some(message.to), take));
+        if outcome.is_err() && message.then.is_none() {
+            // Without a method of its own, a reply ends even if the receiver method fails.
+            let keep = || {
+                machine::receive(returned);
+                machine::end_pending(number);
+                Ok(())
+            };
+            return Some(self.operate(|| machine::enter(sender, Some(message.to), keep)).map_err(Refusal::from));
+        }
+        self.shard().object(&sender).pending.entry(number).and_modify(|failed| failed.turn = None);
+        Some(outcome.map_err(Refusal::from))
+    }
+
+    /// The method that takes a reply, with its arguments.
+    fn call_for_reply(&self, sender: Address, message: &Message, reply: Result<Vec<u8>>) -> Option<(u32, Vec<u8>)> {
+        let Some((method, further)) = &message.then else {
+            let receiver = self.shard.objects[&sender]
+                .program
+                .only("receiver")
+                .filter(|_| reply.is_err() && message.amount > 0)?;
+            let memo = if let Content::Memo(memo) = &message.content { memo.clone() } else { String::new() };
+            return Some((receiver, (Payment { amount: message.amount, memo, returned: true },).array()));
+        };
+        let refusal = reply.as_ref().err().map(|refusal| (refusal.kind.clone(), refusal.text.clone()));
+        let reply = Reply { answer: reply.unwrap_or_default(), refusal }.to_bytes();
+        // The first byte of the array counts its items.
+        Some((*method, [&[further[0] + 1], &reply[..], &further[1..]].concat()))
+    }
+
+    fn answer(&mut self, sender: Address, number: u64, outcome: Result<Vec<u8>>) {
+        let turn = Some(self.shard.ordinal);
+        let message =
+            self.shard().object(&sender).pending.get_mut(&number).expect("it is pending until its reply has run");
+        (message.reply, message.turn) = (Some(outcome), turn);
+    }
+
+    /// Runs a message at its receiver.
+    pub(super) fn receive(
+        &mut self,
+        object: Address,
+        sender: Address,
+        amount: u64,
+        content: &Content,
+    ) -> Result<Vec<u8>> {
+        let program = self.shard.objects.get(&object).map(|found| found.program);
+        let run = || {
+            let program = program.expect("the object has been entered");
+            machine::receive(amount);
+            let answer = match content {
+                Content::Call(method, arguments) => {
+                    ensure!(program.offers(*method), "unknown_method", "the program has no method {method}");
+                    machine::check_payable(program.method(*method).is_some_and(|method| method.is_payable));
+                    machine::handle(*method, arguments)?
+                }
+                Content::Memo(memo) => {
+                    let receiver = program
+                        .only("receiver")
+                        .ok_or_else(|| Refusal::new("no_receiver", "the program takes no plain payments"))?;
+                    machine::handle(receiver, &(Payment { amount, memo: memo.clone(), returned: false },).array())?
+                }
+            };
+            ensure!(answer.len() <= SENT_BYTES_MAX, "answer_too_long", "the answer to a message has at most 1 KiB");
+            Ok(answer)
+        };
+        Ok(self.operate(|| machine::enter(object, Some(sender), run))?)
+    }
+}

@@ -1,0 +1,61 @@
+//! Waits for the reply with which an object accepts or refuses a payment.
+
+use super::outcome::Backoff;
+use super::{Patience, Progress, Result, SendError, Sender, Sent, off_thread};
+use crate::endpoint::{Endpoint, Query};
+use crate::error::hex_field;
+use crate::journal::Entry;
+use crate::{Address, Error, Network, Payment};
+use smt_types::PaymentId;
+
+/// Waits for the reply of `object` to the payment `id`, and verifies its receipt. The result has either an answer or a refusal.
+///
+/// # Errors
+/// The last attempt's error, once the deadline has passed or no endpoint is left to ask.
+pub async fn await_reply(
+    endpoint: &dyn Endpoint,
+    network: &Network,
+    (id, object): (PaymentId, Address),
+    patience: Patience,
+) -> crate::Result<Payment> {
+    let mut backoff = Backoff::new(patience);
+    loop {
+        let said = endpoint.ask(Query::Outcome(id, object, patience.left())).await;
+        match said.and_then(|said| network.reply_to(id, object, &hex_field(&said, "receipt")?)) {
+            Err(error) if (endpoint.fail_over() || error.retryable) && backoff.pause().await => {}
+            end => return end,
+        }
+    }
+}
+
+impl Sender<'_> {
+    /// Sends a payment until it has reached the wanted stage. At an object, every stage after `final` is the object's verified answer.
+    pub(super) async fn push(&self, entry: &Entry, patience: Patience) -> Result<Sent> {
+        if !entry.signed.payment.payee.is_object() || patience.wait <= Progress::Final {
+            return self.deliver(entry, patience).await;
+        }
+        let sent = self.deliver(entry, Patience { wait: Progress::Final, ..patience }).await?;
+        let Payment { answer, refusal, receipt, .. } = Box::pin(self.reply(entry, patience)).await?;
+        if let Some(refusal) = refusal {
+            return Err(SendError::Returned { seq: entry.seq(), id: entry.id(), refusal, receipt });
+        }
+        let paid = sent.paid.map(|paid| Payment { answer, reply_receipt: Some(receipt), ..paid });
+        Ok(Sent { stage: Progress::Credited, paid, ..sent })
+    }
+
+    /// The reply from the journal, or else from the network. The journal keeps it, because an idempotency key outlives a node's history.
+    async fn reply(&self, entry: &Entry, patience: Patience) -> Result<Payment> {
+        let (seq, id) = (entry.seq(), entry.id());
+        if let Some(reply) = self.journal.reply(seq)?.and_then(|stored| self.network.verify_receipt(&stored).ok()) {
+            return Ok(reply);
+        }
+        let payment = (id, self.show(&entry.signed.payment.payee));
+        let reply = await_reply(self.endpoint, self.network, payment, patience).await.map_err(|cause| {
+            let cause = Error::passing("outcome_unknown", format!("no receipt shows the object's reply: {cause}"));
+            SendError::Unfinished { seq, id, stage: Some(Progress::Final), waits: None, cause: Box::new(cause) }
+        })?;
+        let (journal, receipt) = (self.journal.clone(), reply.receipt.clone());
+        off_thread(move || journal.replied(seq, &receipt)).await?;
+        Ok(reply)
+    }
+}
