@@ -72,6 +72,9 @@ def command_faults(arguments, commands):
         if (*path, word) in commands:
             path = (*path, word)
             flags |= commands[path]
+        elif word == '"$@"':
+            # A shell function passes on its arguments, which may name any subcommand.
+            flags.update(*(own for other, own in commands.items() if other[:len(path)] == path))
         elif re.fullmatch("[a-z][a-z-]*", word) and not before.startswith("-") and any(other[:-1] == path for other in commands):
             return [f"no command `{' '.join(('smt-node', *path, word))}`"]
     return [f"`{' '.join(('smt-node', *path))}` has no flag {flag}" for flag in FLAG.findall(arguments) if flag not in flags]

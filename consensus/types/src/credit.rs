@@ -8,13 +8,15 @@ pub use bundle::{ChainPart, CreditBundle, MAX_BUNDLE_CREDITS};
 
 use crate::codec::Bounded;
 use crate::hash::{self, Digest, Domain};
-use crate::operation::MAX_FAILURE_BYTES;
 use crate::payment::{MAX_CALL_BYTES, MAX_SENT_BYTES, Memo, is_memo_for, read_call};
 use crate::{Address, Amount, Epoch, PaymentId, Seq};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// Longest credit, in bytes.
 pub const MAX_CREDIT_BYTES: usize = 32 + 8 + 32 + 32 + 8 + 1 + 4 + MAX_CALL_BYTES;
+
+/// Most bytes of the text of a failure. Its kind has at most a quarter of that.
+pub const MAX_FAILURE_BYTES: usize = 512;
 
 /// What comes with a credit.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]

@@ -7,6 +7,7 @@
 
 use crate::codec::Bounded;
 use crate::credit::Credit;
+pub use crate::credit::MAX_FAILURE_BYTES;
 use crate::hash::{self, Digest, Domain};
 use crate::{Address, NetworkId, PublicKey, Seq, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -26,9 +27,6 @@ pub const CALL_US: u64 = 120_000_000;
 
 /// Most bytes of an answer.
 pub const MAX_ANSWER_BYTES: usize = 256 << 10;
-
-/// Most bytes of the text of a failure. Its kind has at most a quarter of that.
-pub const MAX_FAILURE_BYTES: usize = 512;
 
 /// Hash of an operation without its signature.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize, BorshDeserialize)]

@@ -149,7 +149,8 @@ impl Share {
         Share { connection: self.connection.clone(), clients }
     }
 
-    /// What the widest network around the client holds beyond the guarantees of its connections, in bytes.
+    /// The bytes that all clients in this client's network hold together, without what each connection is guaranteed. The network is the
+    /// widest address prefix for which an account is kept.
     pub fn held(&self) -> usize {
         self.clients.last().map_or(0, |widest| self.connection.of.lock().held_by(*widest))
     }

@@ -1,4 +1,5 @@
-//! A queue of calls or answers between two nodes, in which light items pass heavy ones. An item usually weighs its length.
+//! A queue of calls or answers between two nodes, in which light items pass heavy ones. An item's weight is its length, unless
+//! the caller gives it another one.
 //!
 //! All clients of a node share its link to a replica. Honest calls and their answers are mostly short, so a stranger who fills the link
 //! with long ones delays only those that are as long as his.

@@ -7,6 +7,7 @@
 //! | `<seq>.receipt`, `<seq>.dead` | its outcome: the verified receipt, or what a seq proof has shown in its place |
 //! | `<seq>.reply` | for a payment to an object, the verified receipt of the object's reply |
 //! | `<seq>.certified`, `<seq>.accepted` | empty; see [`Note`] |
+//! | `<seq>.imported` | empty; the payment may have been signed elsewhere, with an idempotency key that this journal does not know |
 //! | `open/<seq>` | empty; exists until a caller has received the outcome. The call that will receive it holds a lock on it |
 //! | `keys/<hash of an idempotency key>` | the seq of its payment. If that is dead, the next one is in `<hash>-1`, and so on |
 //! | `searched` | what searches for idempotency keys have proven about the account's seqs |
@@ -335,6 +336,16 @@ impl Journal {
     /// Notes an endpoint's word that the payment at `seq` is certified.
     pub(crate) fn certified(&self, seq: Seq) -> Result<()> {
         self.create(&file(seq, "certified"), b"").map(drop)
+    }
+
+    /// Notes that the payment at `seq` may have been signed elsewhere.
+    pub(crate) fn mark_imported(&self, seq: Seq) -> Result<()> {
+        self.create(&file(seq, "imported"), b"").map(drop)
+    }
+
+    /// Whether the payment at `seq` is paid, and this journal knows its idempotency key or that it has none.
+    pub(crate) fn is_own_and_paid(&self, seq: Seq) -> Result<bool> {
+        Ok(self.state(seq)? == State::Paid && !self.has(&file(seq, "imported"))?)
     }
 
     /// Stores a receipt that is verified to be that of the payment at `seq`. All such receipts are equivalent; the first one stays.

@@ -21,9 +21,8 @@ mod reply;
 mod search;
 
 pub use crate::endpoint::Progress;
-pub use outcome::{Patience, Request, SendError, Sent, Waits};
+pub use outcome::{IDEMPOTENCY_PERIOD, Patience, Request, SendError, Sent, Waits};
 pub use reply::await_reply;
-pub use search::IDEMPOTENCY_PERIOD;
 
 use crate::endpoint::{Endpoint, Query};
 use crate::error::field;
@@ -102,6 +101,9 @@ impl Sender<'_> {
     /// Records and sends a payment that was signed earlier, here or elsewhere.
     pub async fn submit(&self, signed: &SignedPayment, patience: Patience) -> Result<Sent> {
         let lock = self.journal.lock(patience.deadline).await?;
+        if self.journal.entry(signed.payment.seq)?.is_none() {
+            self.journal.mark_imported(signed.payment.seq)?;
+        }
         let entry = self.record(lock, Entry { signed: signed.clone(), key: None }).await?;
         // Another call may be sending it too, which is harmless.
         self.journal.claim(entry.seq())?;

@@ -53,7 +53,7 @@ impl Path {
         if link.history != earlier.history {
             return Err(LinkError::History(old.epoch));
         }
-        // The history has no entries for credits.
+        // A header may claim less received money than its own history shows, so the totals are compared too.
         if new.received.iter().flatten().zip(old.received.iter().flatten()).any(|(new, old)| new < old) {
             return Err(LinkError::Credits(old.epoch));
         }

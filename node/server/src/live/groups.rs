@@ -1,12 +1,13 @@
 //! The subscriptions of one connection to the getters of one object. Their answers are sent together.
 
 use super::Query;
-use super::watches::Run;
+use super::wakeups::Probe;
 use crate::lock;
 use smt_api::error::ErrorKind;
 use smt_api::memory::Charge;
 use smt_api::subscription::{EventSink, Version};
 use smt_types::Address;
+use smt_types::log::position_of;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 use tokio::sync::Notify;
@@ -43,6 +44,21 @@ pub(crate) struct State {
     pub(crate) sent: Option<Arc<Version>>,
     /// Pays for old answers, which stay in memory while the group waits for another member.
     pub(crate) charge: Option<Charge>,
+}
+
+/// A watch's answer in one state.
+pub(crate) struct Run {
+    pub(crate) ordinal: u64,
+    pub(crate) version: Arc<Version>,
+    /// Checks on the watch's wait for a change of what this run has read.
+    pub(crate) probe: Probe,
+}
+
+impl Run {
+    /// Whether the answer is known to hold at an ordinal that is not before the run's.
+    pub(crate) async fn holds_at(&self, ordinal: u64) -> bool {
+        self.ordinal == ordinal || self.probe.waits_at(position_of(ordinal).0).await
+    }
 }
 
 /// Dropping it ends the subscription and leaves the group.

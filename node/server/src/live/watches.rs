@@ -4,13 +4,11 @@
 //! watch too, and are dismissed from it when the getter asks for its caller.
 
 use super::Query;
-use super::groups::Member;
-use super::wakeups::Probe;
+use super::groups::{Member, Run};
 use crate::clients::Payer;
 use crate::{context, lock};
 use smt_api::memory::Charge;
 use smt_api::subscription::Version;
-use smt_types::log::position_of;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 use tokio::sync::{Notify, oneshot};
@@ -27,21 +25,6 @@ pub(crate) struct Watch {
     /// Cancelled when the last watcher has left, or the getter can no longer be followed.
     pub(crate) ended: CancellationToken,
     watchers: Mutex<Watchers>,
-}
-
-/// A watch's answer in one state.
-pub(crate) struct Run {
-    pub(crate) ordinal: u64,
-    pub(crate) version: Arc<Version>,
-    /// Checks on the watch's wait for a change of what this run has read.
-    pub(crate) probe: Probe,
-}
-
-impl Run {
-    /// Whether the answer is known to hold at an ordinal that is not before the run's.
-    pub(crate) async fn holds_at(&self, ordinal: u64) -> bool {
-        self.ordinal == ordinal || self.probe.waits_at(position_of(ordinal).0).await
-    }
 }
 
 #[derive(Default)]

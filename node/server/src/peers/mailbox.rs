@@ -60,19 +60,33 @@ type Request = (Vec<Call>, ReplySlot);
 pub(super) struct Mailboxes {
     router: Arc<Router>,
     open: Mutex<HashMap<Caller, mpsc::Sender<Request>>>,
-    /// The memory for calls and the memory for answers.
-    for_replicas: [Arc<Memory>; 2],
-    for_guests: [Arc<Memory>; 2],
+    for_replicas: Accounts,
+    for_guests: Accounts,
+}
+
+/// The memory that one kind of callers shares.
+struct Accounts {
+    calls: Arc<Memory>,
+    answers: Arc<Memory>,
+}
+
+impl Accounts {
+    fn new() -> Accounts {
+        Accounts { calls: Memory::new(CALLS_BYTES, 0), answers: Memory::new(ANSWERS_BYTES, 0) }
+    }
+
+    fn used(&self) -> usize {
+        self.calls.used() + self.answers.used()
+    }
 }
 
 impl Mailboxes {
     pub(super) fn new(router: Arc<Router>) -> Mailboxes {
-        let [for_replicas, for_guests] = [(); 2].map(|()| [CALLS_BYTES, ANSWERS_BYTES].map(|max| Memory::new(max, 0)));
-        Mailboxes { router, open: Mutex::default(), for_replicas, for_guests }
+        Mailboxes { router, open: Mutex::default(), for_replicas: Accounts::new(), for_guests: Accounts::new() }
     }
 
     pub(super) fn held_bytes(&self) -> usize {
-        self.for_replicas.iter().chain(&self.for_guests).map(|memory| memory.used()).sum()
+        self.for_replicas.used() + self.for_guests.used()
     }
 
     /// Passes the calls of a request to its sender's task, and starts that if there is none.
@@ -81,11 +95,12 @@ impl Mailboxes {
         let mailbox = open.entry(caller).or_insert_with(|| {
             let (mailbox, requests) = mpsc::channel(REQUESTS_MAX);
             let memory = if request.is_guest { &self.for_guests } else { &self.for_replicas };
-            let shares = memory.each_ref().map(|memory| match request.origin {
+            let share = |memory| match request.origin {
                 Some(address) => Share::of(memory).for_address(address),
                 None => Share::of(memory),
-            });
-            self.router.node.handle.spawn(Box::pin(self.clone().serve(caller, shares, requests)));
+            };
+            let task = self.clone().serve(caller, share(&memory.calls), share(&memory.answers), requests);
+            self.router.node.handle.spawn(Box::pin(task));
             mailbox
         });
         drop(mailbox.try_send((calls, request.reply)));
@@ -94,7 +109,8 @@ impl Mailboxes {
     async fn serve(
         self: Arc<Self>,
         caller: Caller,
-        [for_calls, for_answers]: [Share; 2],
+        for_calls: Share,
+        for_answers: Share,
         mut requests: mpsc::Receiver<Request>,
     ) {
         let (_, is_guest) = caller;

@@ -10,6 +10,9 @@ use smt_types::{Address, Amount, PaymentId, Seq};
 use std::time::Duration;
 use tokio::time::Instant;
 
+/// How far back a wallet searches for the payment of an idempotency key, unless it is told otherwise.
+pub const IDEMPOTENCY_PERIOD: Duration = Duration::from_secs(24 * 3600);
+
 /// First pause between two tries; doubles up to [`PAUSE_MAX`].
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 
@@ -38,7 +41,7 @@ pub struct Request {
 impl Request {
     /// A request without an idempotency key, at the next seq.
     pub fn new(payee: Address, amount: Amount, memo: Vec<u8>) -> Request {
-        let idempotency_period = super::IDEMPOTENCY_PERIOD;
+        let idempotency_period = IDEMPOTENCY_PERIOD;
         Request { payee, amount, memo, idempotency_key: None, idempotency_period, again: false, seq: None }
     }
 

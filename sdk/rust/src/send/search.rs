@@ -7,20 +7,16 @@
 //! that can have its payment, and with it all earlier seqs. A signed header names an epoch that has passed. A lie can only raise the first
 //! and lower the second, which makes the search longer.
 
-use super::outcome::Backoff;
+use super::outcome::{Backoff, IDEMPOTENCY_PERIOD};
 use super::{Patience, Result, SendError, Sender};
 use crate::endpoint::{Query, list};
 use crate::error::{bad_reply, unreadable};
-use crate::journal::State;
 use crate::network::ProofError;
 use serde::{Deserialize, Serialize};
 use smt_types::proof::Fate;
 use smt_types::{Address, Domain, PublicKey, Seq, SignedPayment, Slot, hash};
 use std::collections::BTreeMap;
 use std::time::Duration;
-
-/// How far back a wallet searches, unless it is told otherwise.
-pub const IDEMPOTENCY_PERIOD: Duration = Duration::from_secs(24 * 3600);
 
 /// Most spans that a search passes, and that a journal keeps. Each payment of another device is one.
 const SPANS_MAX: usize = 10_000;
@@ -144,7 +140,7 @@ impl Search<'_> {
     fn pass_own(&mut self, floor: u64) -> Result<bool> {
         let (Sender { journal, network, .. }, end) = (self.sender, self.reached);
         let mut first = end;
-        while first > floor && journal.state(Seq(first - 1))? == State::Paid {
+        while first > floor && journal.is_own_and_paid(Seq(first - 1))? {
             first -= 1;
         }
         if first < end {

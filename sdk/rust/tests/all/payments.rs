@@ -347,6 +347,18 @@ fn old_next_seq_gets_no_idempotency_key_paid_twice() {
 }
 
 #[test]
+fn submitted_payment_of_another_device_keeps_its_idempotency_key() {
+    let (laptop, phone, node) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
+    let send = |dir: &Path, key| run(dir, &node, &keyed(key, 5), Progress::Final, ONCE).unwrap().entry.signed;
+    let signed = send(laptop.path(), "a");
+    let network = network(phone.path(), &node);
+    block_on(sender(phone.path(), &node, &network).submit(&signed, Patience::new(Progress::Final, ONCE))).unwrap();
+    send(phone.path(), "b");
+    assert_eq!(send(phone.path(), "a"), signed);
+    assert_eq!(node.applied().len(), 2);
+}
+
+#[test]
 fn search_needs_the_receipts_of_other_devices_within_its_period_only() {
     let (laptop, phone, node) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), PayNode::new(7, 0));
     let send = |dir: &Path, key: &str| run(dir, &node, &keyed(key, 1), Progress::Final, ONCE);

@@ -7,8 +7,8 @@
 use super::{Answers, is_same, next_version};
 use crate::forwarder::Request;
 use crate::live::Query;
+use crate::live::groups::Run;
 use crate::live::groups::{Group, Member};
-use crate::live::watches::Run;
 use crate::{context, lock};
 use smt_api::error::RpcError;
 use smt_api::subscription::Version;
