@@ -25,7 +25,7 @@ pub fn signed_payment(bytes: &HexBytes) -> Result<SignedPayment, RpcError> {
         && memo > MAX_CALL_BYTES
         && memo <= bytes.0.len()
     {
-        return Err(RpcError::from(FormError::MemoTooLong(memo)).with("max", MAX_MEMO_BYTES));
+        return Err(FormError::MemoTooLong(memo).into());
     }
     SignedPayment::from_bytes(&bytes.0, MAX_PAYMENT_BYTES).map_err(|error| match error {
         DecodeError::WeakKey => RpcError::new(ErrorKind::WeakKey, "the payer's key has small order"),
@@ -74,7 +74,9 @@ impl From<FormError> for RpcError {
         let kind = match error {
             FormError::AmountZero => ErrorKind::AmountZero,
             FormError::SelfPayment => ErrorKind::SelfPayment,
-            FormError::MemoTooLong(_) => ErrorKind::MemoTooLong,
+            FormError::MemoTooLong(_) => {
+                return RpcError::new(ErrorKind::MemoTooLong, error.to_string()).with("max", MAX_MEMO_BYTES);
+            }
         };
         RpcError::new(kind, error.to_string())
     }

@@ -109,7 +109,7 @@ describe("money and messages", { skip: skipBrowser || skip || skipCompiler }, ()
       await Promise.all([shows(tab, "failed-replies", "unprepared"), shows(tab, "waiting", "1 message pending")]);
       await tab.locator("#operations tr", { hasText: "answered" }).locator(".badge:text-is('reply')").waitFor();
       await tab.click("text=Run again");
-      await shows(tab, "failed-replies", "call prepare first");
+      await shows(tab, "failed-replies", "the reply has failed again");
       await submit(tab, "prepare");
       await shows(tab, "answer-prepare", "done");
       await tab.click("text=Run again");

@@ -95,7 +95,16 @@ impl Row {
     /// What is wrong with the answer of `endpoint`, if anything.
     fn fault(&self, endpoint: &Endpoint) -> Option<String> {
         let at = format!("{} at {}", self.name, endpoint.node);
-        match refusal(endpoint, &self.body) {
+        // A forwarder may have offered an earlier row's payment to a second replica, which gives it up a little later than the first.
+        let is_held = |seen: &Result<Seen, String>| seen.as_ref().is_ok_and(|seen| seen.kind == "seq_conflict");
+        let mut answer = refusal(endpoint, &self.body);
+        for _ in 0..50 {
+            if self.kind != "seq_conflict" && is_held(&answer) {
+                std::thread::sleep(std::time::Duration::from_millis(200));
+                answer = refusal(endpoint, &self.body);
+            }
+        }
+        match answer {
             Err(text) => Some(format!("{at}: {text}")),
             Ok(seen) => {
                 let detail = self.detail.as_ref().is_none_or(|(name, value)| seen.details[name] == json!(value));

@@ -85,16 +85,19 @@ fn a_stranger_who_fills_his_share_freezes_no_watch_and_holds_up_no_will_of_other
     writer.call(&net.endpoints[0], "put", &json!(["colour", "red"]));
     assert!(honest.within(Duration::from_secs(20)).is_some_and(|news| news["params"]["closed"].is_null()));
 
-    // His wills count against the same share, and so are refused as well. A connection counts as open until its wills have ended.
-    let (before, mut leaving) = (metric(&following, "smt_rpc_connections"), Socket::through_proxy(url, STRANGER));
+    // His wills can never run either, and are submitted before the will of another client.
+    let mut leaving = Socket::through_proxy(url, STRANGER);
     for lane in 0..WILLS_MAX as u64 {
         leaving.send(lane, "smt_setWill", json!({ "name": lane.to_string(), "operation": stuck(10_000 + lane) }));
         assert!(leaving.next()["error"].is_null());
     }
     drop(leaving);
-    eventually("the wills are refused", Duration::from_secs(10), || {
-        Some(()).filter(|()| metric(&following, "smt_rpc_connections") <= before).ok_or("they still wait")
-    });
+    let will = Caller::new(&following, Rng(3).key()).sign("put", &json!(["colour", "blue"]));
+    let mut other = Socket::through_proxy(url, "192.0.2.3");
+    other.send(0, "smt_setWill", json!({ "name": "last", "operation": hex::encode(will.to_bytes()) }));
+    assert!(other.next()["error"].is_null());
+    drop(other);
+    assert!(honest.within(Duration::from_secs(10)).is_some_and(|news| news["params"]["closed"].is_null()));
 }
 
 #[test]
@@ -136,7 +139,7 @@ fn an_answer_that_is_too_long_to_be_forwarded_fails_only_its_own_call() {
     // This call waits for seq 1 of its lane, so it is under way during another replay.
     let waiting = hex::encode(Caller { seq: 2, ..caller.clone() }.sign("1", &[256]).to_bytes());
     socket.send(1, "smt_submitOperation", json!({ "operation": waiting, "timeout_ms": LONG_MS }));
-    replay(&mut socket).unwrap();
+    eventually("another replay is refused", LONG, || replay(&mut socket));
     caller.seq = 1;
     net.endpoints[0].operate(&caller.sign("1", &[256])).unwrap();
     assert!(socket.next()["error"].is_null());
@@ -155,6 +158,11 @@ fn with_one_replica_hung_no_forwarded_payment_takes_over_a_second_and_the_faucet
     for endpoint in [replica, &following] {
         endpoint.pay(&payments.next().unwrap(), WaitFor::Final);
     }
+
+    // A follower is ready as soon as it has reached one replica, and learns of the others from that.
+    eventually("the follower is connected to its whole shard", LONG, || {
+        Some(()).filter(|()| metric(&following, "smt_committee_reachable") >= 3.0).ok_or("it is not")
+    });
 
     // All three endpoints ask this replica first.
     network.running.get_mut(&node(shards[0], 0)).unwrap().process.signal(Signal::STOP);

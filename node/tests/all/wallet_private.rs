@@ -148,6 +148,7 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     let (alice, bob) = (behind_proxy(0), dev.user(1));
     bob.done("pool show");
     alice.done("shield KEY --amount 1000");
+    assert_eq!(alice.balance(), 1_000);
     let before_payment = proxy.seen();
 
     // It claims a refusal, then a success, and submits the transfer only afterwards.

@@ -188,11 +188,17 @@ fn a_false_credit_keeps_no_true_one_from_arriving() {
 fn a_million_credits_arrive() {
     const CREDITS: u64 = (1 << 20) + 1;
     let mut lab = Lab::new(1);
-    let (payer, payee, here) = (lab.owner(0, 0), lab.owner(3, 0), lab.places[3].id.shard);
+    let (here, owner) = (lab.places[3].id.shard, lab.owner(3, 0).address);
+    let [payer, payee] = [lab.places[0].id.shard, here].map(smt_types::registry::built_in);
+    // The network has too little money for so many payments, so all but one in 1,024 are replies without any.
     let credit = |number: u64| {
         let mut id = [7; 32];
         id[..8].copy_from_slice(&number.to_le_bytes());
-        forge::credit(payer.address, number, id, payee.address, 0)
+        if number.is_multiple_of(1_024) {
+            return forge::credit(payer, number, id, owner, 1);
+        }
+        let content = smt_types::credit::Content::Answer(Bounded::default());
+        smt_types::credit::Credit { content, ..forge::credit(payer, number, id, payee, 0) }
     };
     let sent = (0..CREDITS).fold(Channel::default(), |channel, number| channel.extend(&credit(number)).unwrap());
     let changes = LinkChanges(Bounded::truncated(vec![LinkChange { peer: here, sent, received: Channel::default() }]));
@@ -213,7 +219,7 @@ fn a_million_credits_arrive() {
         lab.mail.clear();
     }
     let arrived = lab.events.iter().filter(|(at, event)| *at == 3 && matches!(event, Event::Incoming { .. })).count();
-    assert_eq!(arrived, 262_144, "all are verified, and as many are kept as any cut consumes");
+    assert_eq!(arrived, 262_144 / 1_024, "all are verified, and as many are kept as any cut consumes");
     lab.stop(5);
     let mut consumed = vec![0];
     while consumed.len() < 3 {
@@ -221,6 +227,7 @@ fn a_million_credits_arrive() {
         lab.lose(|_| true);
         consumed.push(lab.replica(3).ledger().cursor(lab.places[0].id.shard).count);
         consumed.dedup();
+        assert!(lab.now < header.header.dense.time_us + 60_000_000, "the cuts consume only {consumed:?}");
     }
     assert!(consumed[2] == 2 * consumed[1] && consumed[2] < CREDITS / 4, "{consumed:?}");
 }

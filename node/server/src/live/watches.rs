@@ -8,7 +8,6 @@ use super::groups::{Member, Run};
 use crate::clients::Payer;
 use crate::{context, lock};
 use smt_api::memory::Charge;
-use smt_api::subscription::Version;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 use tokio::sync::{Notify, oneshot};

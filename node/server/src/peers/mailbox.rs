@@ -76,7 +76,7 @@ impl Accounts {
     }
 
     fn used(&self) -> usize {
-        self.calls.used() + self.answers.used()
+        self.calls.used().saturating_add(self.answers.used())
     }
 }
 
@@ -86,7 +86,7 @@ impl Mailboxes {
     }
 
     pub(super) fn held_bytes(&self) -> usize {
-        self.for_replicas.used() + self.for_guests.used()
+        self.for_replicas.used().saturating_add(self.for_guests.used())
     }
 
     /// Passes the calls of a request to its sender's task, and starts that if there is none.
