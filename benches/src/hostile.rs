@@ -1,14 +1,22 @@
-//! Three replica processes with public limits under all attacks at once, beside payments, a chat and a new replica that fetches the state.
-//! Strangers also attack a follower, whose honest client must be served all the same.
+//! Three replica processes with public limits under all attacks at once, beside payments, a chat, a shielded pool and a new replica that fetches
+//! the state. Strangers also attack a follower, whose honest client must be served all the same.
+//!
+//! The attackers get gas for as long as the honest users work. Then they go on without refills, and the shard must become idle.
 //!
 //! With `--steady` nobody attacks, and the run shows whether memory and disk stay flat under load.
 
 mod attacks;
+mod chat;
+mod crowds;
+mod honest;
+pub(crate) mod pool;
 mod strangers;
+mod treasury;
 mod usage;
 pub(crate) mod user;
 pub mod victim;
 
+use std::collections::VecDeque;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,40 +28,50 @@ use clap::{Args as _, FromArgMatches as _};
 use serde_json::json;
 use smt_genesis::Shape;
 use smt_genesis::limits::Bounds;
+use smt_genesis::shape::faucet_default;
 use smt_harness::{Home, Process, Ready, ports, probe};
 use smt_ledger::objects::{KeyValue, built_in};
-use smt_types::{Address, Amount, ShardAddress};
+use smt_types::ShardAddress;
 
 use crate::load::schedule::{to_f64, to_u64};
 use crate::load::{self, tps};
 use crate::network::processes::{Layout, Processes, Spec, example, program};
-use crate::network::target::Target;
+use crate::network::target::{PROXY, Target};
 use crate::result::{Outcome, Verdict};
-use attacks::{ATTACKS, Round};
-use usage::{Usage, growth};
+use attacks::Armed;
+use crowds::{Answers, Tally};
+use honest::{Call, Honest, NEWCOMER, OUTSIDER, REGULARS};
+use treasury::Treasury;
+use usage::{BudgetUse, Usage, growth};
 use user::{User, join};
 use victim::Victim;
 
-/// Accounts that pay. Those behind them belong to the chat's owner and the attackers, and later ones have no money.
+/// Accounts that pay. Those behind them belong to the owner of the honest objects and the attackers, and later ones have no money.
 const PAYERS: u32 = 20_000;
 const FUNDED: u32 = PAYERS + 32;
 
-/// The sequencer knows that the first one is cheap. It cannot tell the second from the attackers' new objects.
+/// Attackers crowd the first one. The sequencer can hardly tell the second from the attackers' new objects.
 const CHATS: [&str; 3] = [
-    "a chat in use",
-    "a chat whose first call comes with the attacks",
-    "the chat in use and payments, through a follower",
+    "members of a crowded chat",
+    "a member of a chat whose first post comes with the attacks",
+    "a member of the crowded chat who also pays, through a follower",
 ];
 
-/// The funded account of the follower's honest client.
-const FOLLOWERS_CLIENT: u32 = 31;
+/// Payments a second with `--short`.
+const SHORT_RATE: u32 = 100;
 
-/// Units of storage of a chat, 16 MiB. They are also its weight when the shard is busy.
-const CHAT_UNITS: u32 = 256;
+/// Longest measurement of payments without attacks, in seconds.
+const CALM_SECONDS: u32 = 30;
 
-/// Its methods.
-const LATEST: u32 = 2;
-const POST: u32 = 4;
+/// The attackers must have gas for so many seconds.
+const PAID_SECONDS_MIN: f64 = 60.0;
+
+/// The share of the honest transfers that the pool must run.
+const TRANSFERS_MIN: f64 = 0.95;
+
+/// A shard is idle if it uses at most this share of its budget during so many seconds.
+const IDLE_SHARE: f64 = 0.01;
+const IDLE_SECONDS: usize = 10;
 
 /// Time for the public follower to start and to catch up.
 const FOLLOWER_START: Duration = Duration::from_secs(120);
@@ -67,13 +85,13 @@ const STEADY_RETAIN_BYTES: u64 = 128 << 20;
 /// Flags of `smt-bench hostile`.
 #[derive(Clone, Debug, clap::Args)]
 pub struct Options {
-    /// A smoke test of some seconds at a low rate, in which latencies and growth are not judged.
+    /// A smoke test of some seconds at a low rate, in which latencies, idleness and growth are not judged.
     #[arg(long)]
     pub short: bool,
     /// No attacks: payments and operations at a steady rate with epochs of 200 ms, to see whether memory and disk stay flat.
     #[arg(long)]
     pub steady: bool,
-    /// Seconds [default: 600, with --steady 1200, with --short 8].
+    /// Seconds of honest work, during which the attackers get gas [default: 90, with --steady 1200, with --short 8].
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u32).range(4..86_400))]
     pub duration: Option<u32>,
     /// Payments a second [default: a quarter of the highest rate, with --steady 1000, with --short 100].
@@ -91,32 +109,22 @@ pub struct Options {
 }
 
 impl Options {
+    fn seconds(&self) -> u32 {
+        let usual = if self.steady { 1_200 } else { 90 };
+        self.duration.unwrap_or(if self.short { 8 } else { usual })
+    }
+
+    /// The word for a bound.
+    fn judged(&self, is_held: bool) -> &'static str {
+        match is_held {
+            _ if self.short => "not judged",
+            true => "held",
+            false => "MISSED",
+        }
+    }
+
     fn retain_bytes(&self) -> u64 {
         if self.steady { STEADY_RETAIN_BYTES } else { RETAIN_BYTES }
-    }
-}
-
-/// A call of the chat.
-#[derive(Clone, Debug, serde::Serialize)]
-struct Call {
-    method: &'static str,
-    /// When it began, in seconds of the run.
-    at_s: f64,
-    took_s: f64,
-    error: Option<String>,
-}
-
-impl Call {
-    /// Posts or reads, in turn. With a `payee`, every third call pays.
-    fn make(user: &mut User, chat: Address, payee: Option<Address>, number: u32, start: Instant) -> Call {
-        let at_s = start.elapsed().as_secs_f64();
-        let (method, answer) = match (payee.filter(|_| number % 3 == 2), number % 2) {
-            (Some(payee), _) => ("pay", user.pay(payee, Amount(1), Vec::new())),
-            (None, 0) => ("post", user.call(chat, POST, &["hello, how is everybody today?".into()]).map(drop)),
-            (None, _) => ("latest", user.read(chat, LATEST, &[20.into()]).map(drop)),
-        };
-        let error = answer.err().map(|error| format!("{error:#}"));
-        Call { method, at_s, took_s: start.elapsed().as_secs_f64() - at_s, error }
     }
 }
 
@@ -127,28 +135,53 @@ struct Bench<'a> {
     /// The process and the state directory of each replica.
     replicas: Vec<(u32, PathBuf)>,
     victim: Victim,
-    is_over: AtomicBool,
 }
 
-/// What honest users and operators have seen.
-struct Seen {
+/// The attacks before they begin.
+struct Siege {
+    attacks: Vec<Armed>,
+    treasury: Treasury,
+    tally: Tally,
+}
+
+/// What honest users have seen.
+struct Served {
     payments: Outcome,
     /// The calls of each of [`CHATS`].
     chats: [Vec<Call>; 3],
+    transfers: Vec<Call>,
     /// How long a new replica took to catch up, and the most memory that it had.
     fetch: Result<Option<(Duration, u64)>>,
-    /// For each replica and second.
-    usage: Vec<Vec<Usage>>,
+}
+
+/// What the attacks have achieved and cost.
+#[derive(serde::Serialize)]
+struct Attacked {
+    /// How long they got refills. The next four figures are about that time.
+    paid_s: f64,
+    /// The share of its budget that the shard has used.
+    busy_share: f64,
+    /// The share of the payers that waited for a refill, on average.
+    dry_share: f64,
+    /// Their gas and fees, in base units.
+    spent_per_minute: f64,
+    answers: Answers,
+    /// When the last measurement of the budget began, counted from the last refill, and the share that was used in it.
+    idle_after_s: f64,
+    idle_share: f64,
+    /// The keys and objects that pay for attacks, and those of them that have run dry in the end.
+    payers: usize,
+    dry_payers: usize,
 }
 
 impl Bench<'_> {
     fn start<'a>(options: &'a Options, node: PathBuf, dir: &Path) -> Result<(Bench<'a>, Processes)> {
         let shape = Shape::new(1, 3, 1, if options.steady { 200 } else { 1_000 });
         let shape = Shape { accounts: FUNDED, balance: 1 << 44, public_limits: true, ..shape };
-        // Attackers and honest users share the loopback address, and so its connections.
+        // Clients that do not come through the proxy share the loopback address, and so its connections.
         let settings = dir.join("settings.toml");
         std::fs::create_dir_all(dir)?;
-        std::fs::write(&settings, "[rpc]\nconnections_per_address_max = 256\n")?;
+        std::fs::write(&settings, format!("[rpc]\nconnections_per_address_max = 256\nproxies = [\"{PROXY}\"]\n"))?;
         let flags =
             ["--retain-bytes".into(), options.retain_bytes().to_string().into(), "--config".into(), settings.into()];
         let spec = Spec { node, shape, layout: Layout::Processes, genesis_flags: "" };
@@ -159,14 +192,15 @@ impl Bench<'_> {
         let state = |((_, pid), replica)| (pid, home.state(format!("root/{replica}")));
         let replicas = processes.pids().into_iter().zip(0..3).map(state).collect();
         let victim = Victim { genesis, shard: ShardAddress::ROOT, endpoints, first_account: PAYERS };
-        Ok((Bench { options, home, replicas, victim, is_over: AtomicBool::new(false) }, processes))
+        Ok((Bench { options, home, replicas, victim }, processes))
     }
 
     /// Runs `smt-bench tps` with these flags.
     fn pay(&self, flags: &str) -> Result<Outcome> {
         let endpoints: Vec<String> = self.victim.endpoints.iter().map(ToString::to_string).collect();
         let (endpoints, epoch_ms) = (endpoints.join(","), self.victim.genesis.epoch_ms);
-        let payers = if self.options.short { 500 } else { PAYERS };
+        let few = self.options.rate.unwrap_or(SHORT_RATE).saturating_mul(5).min(PAYERS);
+        let payers = if self.options.short { few } else { PAYERS };
         let line = format!("tps --short --accounts {payers} --endpoints {endpoints} --epoch-ms {epoch_ms} {flags}");
         let matches =
             load::options::Options::augment_args(clap::Command::new("tps")).try_get_matches_from(line.split(' '))?;
@@ -181,7 +215,7 @@ impl Bench<'_> {
 
     fn rate(&self) -> Result<f64> {
         let Options { rate, short, steady, .. } = *self.options;
-        if let Some(rate) = rate.or(short.then_some(100)).or(steady.then_some(1_000)) {
+        if let Some(rate) = rate.or(short.then_some(SHORT_RATE)).or(steady.then_some(1_000)) {
             return Ok(rate.into());
         }
         let search = self.pay("--find-max --rate 4000")?;
@@ -189,25 +223,6 @@ impl Bench<'_> {
         let highest = search.certified_per_second;
         println!("the highest rate of payments is {highest:.0} a second");
         Ok((highest / 4.0).round())
-    }
-
-    /// Calls `round` after each `pause` on a new thread, until the run is over. A round that fails ends the thread.
-    fn every<'scope, T: Send + 'scope>(
-        &'scope self,
-        scope: &'scope Scope<'scope, '_>,
-        pause: Duration,
-        mut round: impl FnMut(u32) -> Result<T> + Send + 'scope,
-    ) -> ScopedJoinHandle<'scope, Result<Vec<T>>> {
-        scope.spawn(move || {
-            let numbers = (0..).take_while(|_| !self.is_over.load(Ordering::Relaxed));
-            let paced = |number| {
-                let began = Instant::now();
-                let done = round(number);
-                std::thread::sleep(pause.saturating_sub(began.elapsed()));
-                done
-            };
-            numbers.map(paced).collect()
-        })
     }
 
     /// Starts a follower that takes this machine for a proxy. Returns it with its endpoint.
@@ -236,67 +251,161 @@ impl Bench<'_> {
         Ok((began.elapsed(), Usage::of(follower.pid(), &home.state("follower"))?.memory_peak))
     }
 
-    /// Runs the attacks' rounds, payments and the chat together. `public` is the endpoint of a follower.
-    fn watch(
-        &self,
-        rounds: Vec<Round>,
-        public: SocketAddr,
-        [used, new]: [Address; 2],
-        rate: f64,
-        seconds: u32,
-    ) -> Result<Seen> {
-        let users = (100..103).map(|number| self.victim.user(number)).collect::<Result<Vec<_>>>()?;
-        let (newcomer, outsider) = (self.victim.user(103)?, self.victim.user(FOLLOWERS_CLIENT)?.at(public));
+    fn budget_use(&self) -> Result<BudgetUse> {
+        BudgetUse::of(*self.victim.endpoints.first().context("no replica")?, &self.victim.genesis.limits)
+    }
+
+    /// Runs payments, the chats and the pool together. `public` is the endpoint of a follower.
+    fn serve(&self, honest: &mut Honest, public: SocketAddr, rate: f64) -> Result<Served> {
+        let Honest { chats: [used, new], ref mut forger, ref owner } = *honest;
+        let (victim, is_over, seconds) = (&self.victim, &AtomicBool::new(false), self.options.seconds());
+        let regulars = REGULARS.into_iter().map(|number| victim.user(number)).collect::<Result<Vec<_>>>()?;
+        let (newcomer, outsider) = (victim.user(NEWCOMER)?, victim.user(OUTSIDER)?.at(public));
         std::thread::scope(|scope| {
-            let attack = |((mut round, attack), index): ((Round, &'static attacks::Attack), u32)| {
-                let stranger = move |number| self.victim.stranger(index, number);
-                self.every(scope, attack.pause, move |number| round(&stranger(number)?, number).context(attack.name))
-            };
-            let mut others: Vec<_> = rounds.into_iter().zip(ATTACKS).zip(0..).map(attack).collect();
-            if self.options.steady {
-                others.push(self.every(scope, Duration::from_millis(250), |number| {
-                    let add = (
-                        built_in(ShardAddress::ROOT),
-                        KeyValue::method("add").unwrap_or_default(),
-                        vec!["n".into(), 1.into()],
-                    );
-                    self.victim.user(number.saturating_add(1_000))?.fire(std::iter::repeat_n(add, 50))
-                }));
-            } else {
-                for ((_, request), number) in strangers::REQUESTS.into_iter().zip(1..) {
-                    let stranger = self.victim.stranger(0, number)?;
-                    let rounds = strangers::rounds(public, number, move || request(&stranger, used));
-                    others.push(self.every(scope, Duration::from_millis(500), rounds));
-                }
-            }
             let start = Instant::now();
             let chatter = |mut user: User, chat, payee| {
-                self.every(scope, Duration::from_millis(500), move |number| {
-                    Ok(Call::make(&mut user, chat, payee, number, start))
+                every(scope, is_over, Duration::from_millis(500), move |number| {
+                    Ok(Call::chat(&mut user, chat, payee, number, start))
                 })
             };
-            let chatters: Vec<_> = users.into_iter().map(|user| chatter(user, used, None)).collect();
-            let newcomer = chatter(newcomer, new, None);
-            let payee = smt_genesis::load_account(1, ShardAddress::ROOT, PAYERS).public().address();
-            let outsider = chatter(outsider, used, Some(payee));
-            let meter = |(pid, state): (u32, PathBuf)| {
-                self.every(scope, Duration::from_secs(1), move |_| Usage::of(pid, &state))
+            let regulars: Vec<_> = regulars.into_iter().map(|user| chatter(user, used, None)).collect();
+            let (newcomer, outsider) = (chatter(newcomer, new, None), chatter(outsider, used, Some(owner.address())));
+            // Each transfer has a thread of its own, so a slow pool does not get fewer.
+            let wallets = every(scope, is_over, Duration::from_secs(1), move |number| {
+                let (address, arguments) = (forger.pool.address, pool::arguments(&forger.make())?);
+                Ok(scope.spawn(move || Ok(Call::transfer(victim, address, &arguments, number, start))))
+            });
+            let mut endpoints = victim.endpoints.iter().cycle();
+            let add = move |_| {
+                let (table, method) = (built_in(ShardAddress::ROOT), KeyValue::method("add").unwrap_or_default());
+                let user = owner.clone().paying().at(*endpoints.next().context("no replica")?);
+                user.fire(std::iter::repeat_n((table, method, vec!["n".into(), 1.into()]), 50))
             };
-            let meters: Vec<_> = self.replicas.iter().cloned().map(meter).collect();
+            let adder = self.options.steady.then(|| every(scope, is_over, Duration::from_millis(250), add));
             let delay = Duration::from_secs((seconds / 2).into());
             let fetch = (!self.options.steady).then(|| scope.spawn(move || self.fetch(delay)));
             let payments = self.pay(&format!("--live-signed --rate {rate} --duration {seconds}"));
             let fetch = fetch.map(join).transpose();
-            self.is_over.store(true, Ordering::Relaxed);
-            others.into_iter().try_for_each(|thread| join(thread).map(drop))?;
-            let chats = [
-                chatters.into_iter().map(join).collect::<Result<Vec<_>>>()?.concat(),
-                join(newcomer)?,
-                join(outsider)?,
-            ];
-            Ok(Seen { payments: payments?, chats, fetch, usage: meters.into_iter().map(join).collect::<Result<_>>()? })
+            is_over.store(true, Ordering::Relaxed);
+            adder.map(join).transpose()?;
+            let regulars = regulars.into_iter().map(join).collect::<Result<Vec<_>>>()?.concat();
+            let chats = [regulars, join(newcomer)?, join(outsider)?];
+            let transfers = join(wallets)?.into_iter().map(join).collect::<Result<_>>()?;
+            Ok(Served { payments: payments?, chats, transfers, fetch })
         })
     }
+
+    /// The same under attack, with refills for the attackers. Afterwards it waits until the shard is idle, while they keep trying.
+    fn besiege(&self, honest: &mut Honest, public: SocketAddr, rate: f64, siege: Siege) -> Result<(Served, Attacked)> {
+        let Siege { attacks, mut treasury, tally } = siege;
+        let (victim, is_over, [chat, _]) = (&self.victim, &AtomicBool::new(false), honest.chats);
+        let strangers = (1..).take(strangers::REQUESTS.len()).map(|number| Ok((victim.stranger(0, number)?, number)));
+        let strangers = strangers.collect::<Result<Vec<_>>>()?;
+        let (worth, before) = (treasury.worth()?, self.budget_use()?);
+        std::thread::scope(|scope| {
+            let attack = |(Armed { name, pause, mut round, .. }, index)| {
+                every(scope, is_over, pause, move |number| {
+                    round(&victim.stranger(index, number)?, number).context(name)
+                })
+            };
+            let mut attackers: Vec<_> = attacks.into_iter().zip(0..).map(attack).collect();
+            for ((_, request), (stranger, number)) in strangers::REQUESTS.into_iter().zip(strangers) {
+                let rounds = strangers::rounds(public, number, move || request(&stranger, chat));
+                attackers.push(every(scope, is_over, Duration::from_millis(500), rounds));
+            }
+            let mut watch = || {
+                // A round of refills that fails counts as one in which all payers have waited.
+                let payers = treasury.payers.len();
+                let (served, dry) = beside(
+                    treasury::PAUSE,
+                    || Ok(treasury.refill().unwrap_or(payers)),
+                    || self.serve(honest, public, rate),
+                )?;
+                let (after, answers) = (self.budget_use()?, tally.answers());
+                let (paid_s, spent) = (after.seconds_since(&before), worth.saturating_sub(treasury.worth()?));
+                println!("the attackers get no more gas");
+                let (idle_after_s, idle_share) = self.wait_until_idle()?;
+                let attacked = Attacked {
+                    paid_s,
+                    busy_share: after.share_since(&before),
+                    dry_share: dry.iter().sum::<usize>() as f64 / dry.len().saturating_mul(payers) as f64,
+                    spent_per_minute: to_f64(spent) * 60.0 / paid_s,
+                    answers,
+                    idle_after_s,
+                    idle_share,
+                    payers,
+                    dry_payers: treasury.dry()?,
+                };
+                anyhow::Ok((served, attacked))
+            };
+            let seen = watch();
+            is_over.store(true, Ordering::Relaxed);
+            attackers.into_iter().try_for_each(|thread| join(thread).map(drop)).and(seen)
+        })
+    }
+
+    /// Waits until the shard is idle, at most twice as long as the payments have run. Returns how many seconds have passed before the
+    /// last [`IDLE_SECONDS`], and the share of the budget that was used during those.
+    fn wait_until_idle(&self) -> Result<(f64, f64)> {
+        let (first, patience_s) = (self.budget_use()?, 2.0 * f64::from(self.options.seconds()));
+        let mut window = VecDeque::from([first]);
+        loop {
+            std::thread::sleep(Duration::from_secs(1));
+            let newest = self.budget_use()?;
+            window.push_back(newest);
+            let Some(oldest) = (window.len() > IDLE_SECONDS).then(|| window.pop_front()).flatten() else { continue };
+            let share = newest.share_since(&oldest);
+            if share <= IDLE_SHARE || newest.seconds_since(&first) > patience_s {
+                return Ok((oldest.seconds_since(&first), share));
+            }
+        }
+    }
+
+    /// Prepares all attacks, and gives them their first gas.
+    fn arm(&self, honest: &Honest) -> Result<Siege> {
+        let (mut attacks, tally, [chat, _]) = (self.victim.arm()?, Tally::default(), honest.chats);
+        let crowds = crowds::arm(&self.victim, chat, &honest.forger, &tally)?;
+        let names = |attacks: &[Armed]| attacks.iter().map(|attack| attack.name).collect::<Vec<_>>().join(", ");
+        println!("attacks on the shard: {}", names(&attacks));
+        println!("attacks on honest objects: {}", names(&crowds));
+        println!("attacks on a follower: {}", strangers::REQUESTS.map(|(name, _)| name).join(", "));
+        attacks.extend(crowds);
+        Ok(Siege { treasury: self.victim.fund(&attacks)?, attacks, tally })
+    }
+}
+
+/// Calls `round` after each `pause` on a new thread, until `is_over` is set. A round that fails ends the thread.
+fn every<'scope, T: Send + 'scope>(
+    scope: &'scope Scope<'scope, '_>,
+    is_over: &'scope AtomicBool,
+    pause: Duration,
+    mut round: impl FnMut(u32) -> Result<T> + Send + 'scope,
+) -> ScopedJoinHandle<'scope, Result<Vec<T>>> {
+    scope.spawn(move || {
+        let numbers = (0..).take_while(|_| !is_over.load(Ordering::Relaxed));
+        let paced = |number| {
+            let began = Instant::now();
+            let done = round(number);
+            std::thread::sleep(pause.saturating_sub(began.elapsed()));
+            done
+        };
+        numbers.map(paced).collect()
+    })
+}
+
+/// Calls `round` after each `pause` for as long as `work` runs.
+fn beside<T, R: Send>(
+    pause: Duration,
+    mut round: impl FnMut() -> Result<R> + Send,
+    work: impl FnOnce() -> Result<T>,
+) -> Result<(T, Vec<R>)> {
+    let is_over = AtomicBool::new(false);
+    std::thread::scope(|scope| {
+        let rounds = every(scope, &is_over, pause, |_| round());
+        let done = work();
+        is_over.store(true, Ordering::Relaxed);
+        Ok((done?, join(rounds)?))
+    })
 }
 
 fn p99_ms(payments: &Outcome) -> f64 {
@@ -307,33 +416,86 @@ fn mib(bytes: u64) -> f64 {
     to_f64(bytes) / f64::from(1 << 20)
 }
 
-fn report_chat(name: &str, calls: &mut [Call], judged: impl Fn(bool) -> &'static str) {
+/// Sorts calls, the slowest first. Returns the median and the longest time.
+fn sort_by_time(calls: &mut [Call]) -> [f64; 2] {
     calls.sort_by(|one, other| other.took_s.total_cmp(&one.took_s));
-    let [median, longest] = [calls.len() / 2, 0].map(|index| calls.get(index).map_or(f64::NAN, |call| call.took_s));
+    [calls.len() / 2, 0].map(|index| calls.get(index).map_or(f64::NAN, |call| call.took_s))
+}
+
+fn report_chat(options: &Options, name: &str, calls: &mut [Call]) {
+    let [median, longest] = sort_by_time(calls);
     let (count, slow) = (calls.len(), calls.partition_point(|call| call.took_s > 1.0));
     println!(
         "{name}: {count} calls, median {median:.3} s, longest {longest:.3} s, {slow} over 1 s: {}",
-        judged(longest <= 1.0)
+        options.judged(longest <= 1.0)
     );
     for Call { method, at_s, took_s, .. } in calls.iter().take(slow.min(10)) {
         println!("  `{method}` at {at_s:.0} s took {took_s:.3} s");
     }
 }
 
-/// Prints the figures. Fails if a payment was lost, a check has failed, or a replica has passed the bounds of the genesis.
-fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
-    let Seen { payments, mut chats, fetch, usage } = seen;
-    let judged = |is_held: bool| match is_held {
-        _ if bench.options.short => "not judged",
-        true => "held",
-        false => "MISSED",
-    };
+/// Returns the share of the transfers that have run.
+fn report_pool(options: &Options, transfers: &mut [Call]) -> f64 {
+    let ([median, longest], count) = (sort_by_time(transfers), transfers.len());
+    let ran = transfers.iter().filter(|call| call.error.is_none()).count();
+    let share = ran as f64 / count as f64;
+    println!(
+        "the pool has run {ran} of {count} honest transfers (bound {:.0} %), median {median:.3} s, longest {longest:.3} s: {}",
+        100.0 * TRANSFERS_MIN,
+        options.judged(share >= TRANSFERS_MIN)
+    );
+    for (at_s, error) in transfers.iter().filter_map(|call| Some((call.at_s, call.error.as_ref()?))).take(10) {
+        println!("  the transfer at {at_s:.0} s has failed: {error}");
+    }
+    share
+}
+
+fn report_attacks(bench: &Bench<'_>, attacked: &Attacked) {
+    let Attacked { paid_s, spent_per_minute, idle_after_s, payers, dry_payers, .. } = *attacked;
+    let (options, limits) = (bench.options, &bench.victim.genesis.limits);
+    let [busy, dry, idle, bound] =
+        [attacked.busy_share, attacked.dry_share, attacked.idle_share, IDLE_SHARE].map(|share| 100.0 * share);
+    println!(
+        "the attackers got gas for {paid_s:.0} s (at least {PAID_SECONDS_MIN}): {}",
+        options.judged(paid_s >= PAID_SECONDS_MIN)
+    );
+    println!(
+        "  the shard used {busy:.0} % of its budget; on average {dry:.1} % of their {payers} payers waited for a refill"
+    );
+    for (flood, kinds) in &attacked.answers {
+        let kinds: Vec<_> = kinds.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
+        println!("  {flood}: {}", kinds.join(", "));
+    }
+    let [faucets, fees] = [faucet_default(limits), limits.fee().0].map(|unit| spent_per_minute / to_f64(unit));
+    println!(
+        "a minute of attack has cost {faucets:.2} payments of the faucet, or {fees:.0} fees, not counting deposits"
+    );
+    println!(
+        "{idle_after_s:.0} s after the last refill, the shard used {idle:.2} % of its budget for {IDLE_SECONDS} s (bound {bound} %): {}",
+        options.judged(attacked.idle_share <= IDLE_SHARE)
+    );
+    println!("  the attackers were still trying, and {dry_payers} of their {payers} payers had run dry");
+}
+
+/// Prints the figures. `usage` is that of the replicas in each second.
+fn report(
+    bench: &Bench<'_>,
+    calm: Option<&Outcome>,
+    (served, attacked): (Served, Option<Attacked>),
+    usage: &[Vec<Usage>],
+) -> Result<()> {
+    let (Served { payments, mut chats, mut transfers, fetch }, options) = (served, bench.options);
+    let judged = |is_held| options.judged(is_held);
+    let of_replica = |replica| usage.iter().filter_map(|second| second.get(replica).copied()).collect();
+    let usage: Vec<Vec<Usage>> = (0..bench.replicas.len()).map(of_replica).collect();
     let (counts, p99) = (&payments.counts, p99_ms(&payments));
     println!("payments: {} of {} are final, p99 {p99:.1} ms", counts.r#final, counts.offered);
     if let Some(calm) = calm.map(p99_ms) {
         println!("  {:.2} times the {calm:.1} ms without attacks (bound 2): {}", p99 / calm, judged(p99 <= 2.0 * calm));
     }
-    CHATS.iter().zip(&mut chats).for_each(|(name, calls)| report_chat(name, calls, judged));
+    CHATS.iter().zip(&mut chats).for_each(|(name, calls)| report_chat(options, name, calls));
+    let transferred = report_pool(options, &mut transfers);
+    attacked.iter().for_each(|attacked| report_attacks(bench, attacked));
     let fetched = fetch.as_ref().ok().copied().flatten();
     if let Some((time, memory)) = fetched {
         println!("a new replica has caught up after {:.0} s, with at most {:.0} MiB", time.as_secs_f64(), mib(memory));
@@ -360,7 +522,8 @@ fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
     if let Some(path) = &bench.options.json {
         let figures = json!({
             "p99_ms": p99, "calm_p99_ms": calm.map(p99_ms), "chats": chats, "payments": payments.seconds,
-            "fetch_s": fetched.map(|(time, _)| time.as_secs_f64()), "usage": usage,
+            "fetch_s": fetched.map(|(time, _)| time.as_secs_f64()), "usage": usage, "transfers": transfers,
+            "attacks": attacked,
         });
         crate::report::json::save(path, &serde_json::to_string_pretty(&figures)?)?;
     }
@@ -370,6 +533,11 @@ fn report(bench: &Bench<'_>, calm: Option<&Outcome>, seen: Seen) -> Result<()> {
     {
         anyhow::bail!("a chat's `{method}` at {at_s:.0} s has failed: {error}");
     }
+    ensure!(transferred >= TRANSFERS_MIN || (options.short && transferred > 0.0), "the pool has run too few transfers");
+    ensure!(
+        options.short || attacked.is_none_or(|attacked| attacked.idle_share <= IDLE_SHARE),
+        "the shard has not become idle"
+    );
     ensure!(counts.r#final == counts.offered, "not all payments have become final: {counts:?}");
     calm.into_iter().chain([&payments]).try_for_each(passed)
 }
@@ -385,35 +553,34 @@ fn passed(payments: &Outcome) -> Result<()> {
 /// Runs the benchmark and prints its figures. A missed bound on latency or growth is no error.
 ///
 /// # Errors
-/// A replica has ended or passed its bounds, a payment or a call of the chat has failed, or the new replica has not caught up.
+/// A replica has ended or passed its bounds, a payment or a call of the chat has failed, the pool has run too few transfers, the new
+/// replica has not caught up, or the shard has not become idle.
 pub fn run(options: &Options) -> Result<()> {
     let temporary = tempfile::tempdir().context("making a directory")?;
     let node = program(options.node.as_deref())?;
-    let module = std::fs::read(example(&node, "chat")?)?;
+    let module = std::fs::read(example(&node, "example-chat")?)?;
     let (bench, mut processes) = Bench::start(options, node, options.state.as_deref().unwrap_or(temporary.path()))?;
-    let mut owner = bench.victim.user(0)?;
-    owner.buy(2 * CHAT_UNITS + 32)?;
-    let program = owner.publish(&module)?;
-    let chats @ [used, _] = [owner.create(&program, CHAT_UNITS)?, owner.create(&program, CHAT_UNITS)?];
-    (0..10).try_for_each(|_| owner.call(used, POST, &["welcome".into()]).map(drop))?;
+    let seconds = options.seconds();
+    let mut honest = Honest::create(&bench.victim, &module, seconds)?;
     let rate = bench.rate()?;
-    let usual = if options.steady { 1_200 } else { 600 };
-    let seconds = options.duration.unwrap_or(if options.short { 8 } else { usual });
     let (mut follower, public) = bench.follower("public", FOLLOWER_START)?;
     probe::wait_ready(&public, FOLLOWER_START)?;
-    let (mut rounds, mut calm) = (Vec::new(), None);
-    if !options.steady {
-        rounds = bench.victim.arm()?;
-        let flags = format!("--live-signed --rate {rate} --duration {}", seconds.min(60));
-        calm = (!options.short).then(|| bench.pay(&flags)).transpose()?;
-        println!("attacks: {}", ATTACKS.iter().map(|attack| attack.name).collect::<Vec<_>>().join(", "));
-        println!("attacks on a follower: {}", strangers::REQUESTS.map(|(name, _)| name).join(", "));
-    }
+    let public = public.trim_start_matches("http://").parse()?;
+    let siege = (!options.steady).then(|| bench.arm(&honest)).transpose()?;
+    let flags = format!("--live-signed --rate {rate} --duration {}", seconds.min(CALM_SECONDS));
+    let calm = (!options.steady && !options.short).then(|| bench.pay(&flags)).transpose()?;
     println!("{rate:.0} payments a second for {seconds} s");
-    let seen = bench.watch(rounds, public.trim_start_matches("http://").parse()?, chats, rate, seconds);
+    let meter = || bench.replicas.iter().map(|(pid, state)| Usage::of(*pid, state)).collect::<Result<Vec<_>>>();
+    let seen = beside(Duration::from_secs(1), meter, || match siege {
+        Some(siege) => {
+            bench.besiege(&mut honest, public, rate, siege).map(|(served, attacked)| (served, Some(attacked)))
+        }
+        None => Ok((bench.serve(&mut honest, public, rate)?, None)),
+    });
     follower.check_running()?;
     if let Some(failure) = processes.failure() {
         anyhow::bail!(failure);
     }
-    report(&bench, calm.as_ref(), seen?)
+    let (seen, usage) = seen?;
+    report(&bench, calm.as_ref(), seen, &usage)
 }

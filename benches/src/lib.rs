@@ -7,7 +7,7 @@
 //! | [`network`] | the network under load: separate processes, or one that is there |
 //! | [`objects`] | operations on a shared object, beside payments; the same among distant replicas |
 //! | [`peers`] | writes, reads and watchers beside etcd and PostgreSQL |
-//! | [`hostile`] | payments and a chat while strangers try to exhaust the shard |
+//! | [`hostile`] | payments, a chat and a shielded pool while strangers attack them and their shard |
 //! | [`testnet`] | a network under load whose replicas are killed, upgraded or replaced |
 //! | [`proofs`] | what a recursive proof costs |
 //! | [`measure`] | what the kernel and the machine say about a run |

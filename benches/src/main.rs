@@ -31,9 +31,9 @@ enum Command {
     Private(smt_bench::objects::private::Options),
     /// Writes, reads and watchers beside etcd and PostgreSQL.
     Peers(smt_bench::peers::Options),
-    /// Payments, a chat and a new replica in a shard with public limits, while strangers try to exhaust it.
+    /// Payments, a chat, a shielded pool and a new replica in a shard with public limits, while attackers spend their money on it.
     Hostile(smt_bench::hostile::Options),
-    /// The attacks of `hostile` against a running shard, for scripts/test rehearsal.
+    /// The attacks of `hostile` on a shard's resources, against a running shard, for scripts/test rehearsal.
     Attack(smt_bench::hostile::victim::Options),
     /// Print the addresses that a test network has to fund for `tps --endpoints` and `attack`. Anybody can derive their keys.
     Accounts {

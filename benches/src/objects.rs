@@ -28,7 +28,7 @@ use smt_harness::{eventually, probe};
 use smt_ledger::objects::{KeyValue, MAX_FUEL};
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
-use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payment, Seq, ShardAddress};
+use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payer, Payment, Seq, ShardAddress};
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::measure::procfs::Reading;
@@ -154,6 +154,7 @@ impl Client {
                     seq: next(&mut call.lane.next),
                     expires_us: call.lane.expires_us,
                     fuel: MAX_FUEL,
+                    payer: Payer::Object,
                     method: call.method,
                     arguments: Bounded::truncated(call.arguments.clone()),
                 };

@@ -520,7 +520,7 @@ def check_example(text):
     table = half + bytes(255 - byte for byte in half)
     arguments = b"\x82" + b"\x66colour" + b"\x63red"
     called = le(7, 4) + table + payer_key + le(0x1122334455667788, 8) + le(0, 8) + le(1_800_000_120_000_000, 8)
-    called += le(1_000_000, 8) + le(1, 4) + le(len(arguments), 4) + arguments
+    called += le(1_000_000, 8) + le(0, 1) + le(1, 4) + le(len(arguments), 4) + arguments
     same("the object, text", bech32m("smtdev", table))
     same("operation", called)
     same("its id", H("Operation", called))

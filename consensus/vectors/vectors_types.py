@@ -645,7 +645,7 @@ def log_records(home, committee):
     operations, items = [], []
     for seq, (method, arguments) in enumerate([(1, b"\x82aaab"), (5, b""), (2**32 - 1, bytes(range(256)) * 32)]):
         body = u32(NETWORK) + bytes([0x66]) * 32 + ed_public(seed) + u64(0x0102030405060708) + u64(seq)
-        body += u64(1_770_000_120_000_000) + u64(10**6) + u32(method) + many(map(u8, arguments))
+        body += u64(1_770_000_120_000_000) + u64(10**6) + u8(seq % 2) + u32(method) + many(map(u8, arguments))
         name = digest("Operation", body)
         signed = body + ed_sign(seed, name)
         operations.append({"id": name.hex(), "bytes": signed.hex()})

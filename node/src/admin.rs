@@ -3,7 +3,7 @@
 //! | module | command |
 //! | --- | --- |
 //! | [`status`] | `smt-node status`, `smt-node peers` |
-//! | [`seat`] | `smt-node seat`, `smt-node rules` |
+//! | [`seat`] | `smt-node seat`, `smt-node rules`, `smt-node budgets` |
 //! | [`config`] | `smt-node config show` |
 //! | [`check`] | `smt-node db check` |
 //! | [`snapshot`] | `smt-node snapshot export`, `smt-node snapshot import` |
@@ -24,6 +24,6 @@ pub(crate) mod table;
 pub use config::ConfigCommand;
 pub use db::DbCommand;
 pub use log_level::LogLevelCommand;
-pub use seat::{RulesCommand, SeatCommand};
+pub use seat::{BudgetsCommand, RulesCommand, SeatCommand};
 pub use snapshot::SnapshotCommand;
 pub use status::{PeersCommand, StatusCommand};

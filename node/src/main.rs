@@ -7,7 +7,8 @@ use smt_base::logging;
 use smt_base::output::say;
 use smt_base::text::unless_secret;
 use smt_node::admin::{
-    ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, RulesCommand, SeatCommand, SnapshotCommand, StatusCommand,
+    BudgetsCommand, ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, RulesCommand, SeatCommand,
+    SnapshotCommand, StatusCommand,
 };
 use smt_node::completions::CompletionsCommand;
 use smt_node::dev::{DevCommand, DevSettings};
@@ -76,6 +77,7 @@ enum Command {
     Peers(PeersCommand),
     Seat(SeatCommand),
     Rules(RulesCommand),
+    Budgets(BudgetsCommand),
     Config(ConfigCommand),
     Db(DbCommand),
     LogLevel(LogLevelCommand),
@@ -116,6 +118,7 @@ fn main() -> ExitCode {
         Command::Peers(peers) => with_logging(log, || ended(peers.run())),
         Command::Seat(seat) => with_logging(log, || ended(seat.run().map(|()| ExitCode::SUCCESS))),
         Command::Rules(rules) => with_logging(log, || ended(rules.run().map(|()| ExitCode::SUCCESS))),
+        Command::Budgets(budgets) => with_logging(log, || ended(budgets.run().map(|()| ExitCode::SUCCESS))),
         Command::Config(config) => config.run(log).unwrap_or_else(|error| wrong(&chain(error))),
         Command::Db(db) => with_logging(log, || ended(db.run())),
         Command::LogLevel(level) => with_logging(log, || ended(level.run())),

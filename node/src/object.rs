@@ -12,7 +12,8 @@
 //! | `new` | the folder of a new program |
 //! | `build`, `files` | compiles a program to a module; paths in written files |
 //! | `registry` | calls the registry; asks the user |
-//! | `purchase`, `storage` | buys storage; `show`, `fund`, `release` and `remove` |
+//! | `purchase`, `storage` | buys storage and gas; `show`, `fund`, `release` and `remove` |
+//! | `gas` | what is left of an object's gas and what its methods cost; `sponsor` |
 //! | `ownership`, `replies` | `hand-over`; failed replies and `retry` |
 //! | `publish` | uploads programs, creates and upgrades objects |
 //! | `pool` | creates and seals a shielded pool for the wallet |
@@ -28,6 +29,7 @@ mod client;
 mod dev;
 mod entries;
 mod files;
+mod gas;
 mod look;
 mod new;
 mod operate;
@@ -113,6 +115,7 @@ fn run(command: ObjectCommand) -> Result<Report, Failure> {
             storage::show(&session, &flags.holder.as_ref().map_or_else(own, |name| storage::holder(&session, name))?)
         }
         Action::Fund(flags) => signed(&flags.signer, &|session, key| storage::fund(session, key, &flags)),
+        Action::Sponsor(flags) => signed(&flags.signer, &|session, key| gas::sponsor(session, key, &flags)),
         Action::Release(flags) => signed(&flags.signer, &|session, key| storage::release(session, key, &flags)),
         Action::Remove(flags) => signed(&flags.signer, &|session, key| storage::remove(session, key, &flags)),
         Action::HandOver(flags) => signed(&flags.signer, &|session, key| ownership::hand_over(session, key, &flags)),

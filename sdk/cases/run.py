@@ -64,12 +64,13 @@ def outcome(answer):
 class Runner:
     connection = timeout = period = incoming = None
 
-    def connect(self, endpoints, genesis, secret, object, folder, calls, signer):
+    def connect(self, endpoints, genesis, secret, object, folder, calls, signer, own_gas=False):
         self.close()
         self.endpoints, self.genesis, self.object, self.folder = endpoints, genesis, object, folder
         self.signer = Key(secret) if signer == "key" else Foreign(Key(secret), signer == "wrong")
         self.connection = Connection(endpoints, genesis, journal=folder if calls else None)
-        self.sampler, self.wallet = Sampler(self.connection, object, self.signer), Wallet(self.connection, self.signer, folder)
+        self.sampler = Sampler(self.connection, object, self.signer, own_gas=own_gas)
+        self.wallet = Wallet(self.connection, self.signer, folder)
 
     def close(self):
         if self.connection:
@@ -134,6 +135,22 @@ class Runner:
             case ["finish calls"]:
                 return [outcome(answer) for _, answer in connection.finish_calls(timeout=timeout)]
             case _:
+                return self.use_gas(step)
+
+    def use_gas(self, step):
+        match step:
+            case "simulate add", by:
+                tried = self.sampler.simulate(self.sampler.add, by)
+                return {"outcome": tried.error.kind if tried.error else tried.answer, "has_cost": tried.fuel * tried.gas * tried.price > 0}
+            case "gas", address:
+                return vars(self.connection.gas(address))
+            case "buy gas", holder, amount, near:
+                self.wallet.buy_gas(holder, amount, near=near)
+            case "buy storage", holder, amount:
+                self.wallet.buy_storage(holder, amount)
+            case "give gas", object, gas:
+                self.connection.give_gas(object, gas, self.signer)
+            case _:
                 return self.use_application(step)
 
     def use_application(self, step):
@@ -185,7 +202,7 @@ class Runner:
                 self.operations = self.sampler.operations(start)
             case ["operation"]:
                 done = next(self.operations)
-                effects = {"events": [event.name for event in done.events], "log": done.log, "sent": len(done.sent)}
+                effects = {"events": [event.name for event in done.events], "log": done.log, "sent": len(done.sent), "has_gas": done.gas > 0}
                 return {"outcome": outcome(done.error or done.answer), "origin": done.origin, "amount": done.amount} | effects
             case "events", start:
                 self.events = self.sampler.on_added(start)

@@ -16,6 +16,7 @@ interface Settings {
   folder: string;
   calls: boolean;
   signer: "key" | "foreign" | "wrong";
+  own_gas?: boolean;
 }
 
 /** Collects the values and errors of a stream from the moment it is made. */
@@ -81,7 +82,7 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
     settings = given;
     signer = signerOf(settings);
     connection = connect(settings.endpoints);
-    sampler = new Sampler(connection, settings.object, signer);
+    sampler = new Sampler(connection, settings.object, signer, { ownGas: settings.own_gas });
     wallet = newWallet();
   },
   timeout: (ms) => void (timeout = ms ?? undefined),
@@ -126,6 +127,18 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   "open calls": async () => (await connection.openCalls()).length,
   "finish calls": async () => (await connection.finishCalls({ timeout })).map(({ answer, error }) => error?.kind ?? hex(answer!)),
 
+  "simulate add": async (by) => {
+    const { answer, error, fuel, gas, price } = await sampler.simulate("add", by);
+    return { outcome: error ? error.kind : answer satisfies number, has_cost: fuel * gas * price > 0n };
+  },
+  gas: async (address) => {
+    const { sponsor, balance, memberRate, guestsRate } = await connection.gas(address);
+    return { sponsor, balance, member_rate: memberRate, guests_rate: guestsRate };
+  },
+  "buy gas": async (holder, amount, near) => void (await wallet.buyGas(holder, BigInt(amount), { near: near ?? undefined })),
+  "buy storage": async (holder, amount) => void (await wallet.buyStorage(holder, BigInt(amount))),
+  "give gas": (object, gas) => connection.giveGas(object, BigInt(gas), signer),
+
   create: async (path, total) => (await Sampler.create(connection, await connection.publish(readFileSync(path), signer), signer, total)).objectAddress,
   me: () => sampler.me(),
   "me as": (secret) => new Sampler(connection, settings.object, secret ? Key.import(secret) : undefined).me(),
@@ -154,8 +167,8 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
     operations = new Follower(sampler.operations(from === null ? undefined : BigInt(from)));
   },
   operation: async () => {
-    const { answer, error, events, log, origin, amount, sent } = await operations!.next();
-    return { outcome: error?.kind ?? hex(answer!), events: events.map(({ name }) => name), log, origin, amount, sent: sent.length };
+    const { answer, error, events, log, origin, amount, sent, gas } = await operations!.next();
+    return { outcome: error?.kind ?? hex(answer!), events: events.map(({ name }) => name), log, origin, amount, sent: sent.length, has_gas: Boolean(gas) };
   },
   events: (from) => {
     events?.stop();

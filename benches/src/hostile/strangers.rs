@@ -8,8 +8,8 @@ use anyhow::Result;
 use serde_json::{Value, json};
 use smt_types::{Address, Seq};
 
+use super::chat::{MESSAGES, POST, newest, post};
 use super::user::{BATCH, User};
-use super::{LATEST, POST};
 use crate::network::target::send;
 
 /// Connections that a stranger keeps open without reading their answers. An address may have 64.
@@ -20,10 +20,10 @@ type Request = fn(&User, Address) -> String;
 
 pub(super) const REQUESTS: [(&str, Request); 5] = [
     ("calls that can never run", |user, chat| {
-        batch("smt_submitOperation", || user.sign(chat, POST, &["x".into()], Seq(1), 60_000))
+        batch("smt_submitOperation", || user.sign(chat, POST, &post(), Seq(1), 60_000))
     }),
     ("reads that wait for the future", |user, chat| {
-        let mut read = user.reading(chat, LATEST, &[20.into()]);
+        let mut read = user.reading(chat, MESSAGES, &newest());
         read.as_object_mut().map(|fields| fields.insert("after".into(), u64::MAX.to_string().into()));
         batch("smt_readObject", || read.clone())
     }),

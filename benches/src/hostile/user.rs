@@ -1,6 +1,6 @@
-//! Somebody with a key, who buys storage, publishes programs and calls objects.
+//! Somebody with a key, who buys storage and gas, publishes programs and calls objects.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread::ScopedJoinHandle;
 use std::time::{Duration, Instant};
@@ -9,20 +9,26 @@ use anyhow::{Context, Result, anyhow, ensure};
 use ciborium::Value as Cbor;
 use serde_json::{Value, json};
 use smt_api::client::Client;
+use smt_api::error::{ErrorKind, RpcError};
+use smt_api::schema::{Account, GasInfo};
 use smt_base::clock::Clock;
 use smt_harness::eventually;
-use smt_ledger::objects::{MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod, funding_memo, program_hash, registry_of};
+use smt_ledger::objects::{
+    MAX_REGISTRY_FUEL, PART_BYTES, RegistryMethod, funding_memo, gas_memo, program_hash, registry_of,
+};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
-use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payment, Seq, ShardAddress};
+use smt_types::{
+    Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payer, Payment, Prices, Seq, ShardAddress,
+};
 
-use crate::network::target::{client, post, retry};
+use crate::network::target::{client, forward, receive, retry, send};
 
 /// What is paid for storage. The registry pays back what it does not need.
 const OFFER: Amount = Amount(1 << 43);
 
-/// Longest wait for the registry to sell storage, and of a patient user for an answer.
+/// Longest wait for the registry to sell storage or gas, and of a patient user for an answer.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Calls of one request.
@@ -31,7 +37,11 @@ pub(super) const BATCH: usize = 50;
 /// Every call has a lane of its own, which costs the shard most.
 static LANES: AtomicU64 = AtomicU64::new(0);
 
+/// A call of an object's method, with its arguments.
+pub(crate) type Invocation = (Address, u32, Vec<Cbor>);
+
 /// A key and its endpoint.
+#[derive(Clone)]
 pub(crate) struct User {
     key: SecretKey,
     network: NetworkId,
@@ -44,17 +54,39 @@ pub(crate) struct User {
     prefix: Hrp,
     /// How long it repeats a call that may succeed later.
     patience: Duration,
+    /// Who pays for its calls, other than those of the registry.
+    payer: Payer,
+    /// The client address of its calls, if they come through a proxy.
+    origin: Option<Ipv4Addr>,
 }
 
 pub(crate) fn bytes(bytes: &[u8]) -> Cbor {
     Cbor::Bytes(bytes.to_vec())
 }
 
-fn encode(arguments: &[Cbor]) -> Vec<u8> {
+pub(super) fn encode(arguments: &[Cbor]) -> Vec<u8> {
     let mut encoded = Vec::new();
     // Writing to memory cannot fail.
     ciborium::into_writer(arguments, &mut encoded).unwrap_or_default();
     encoded
+}
+
+/// Waits for the replies to a batch, and puts them in the order of its calls. If the endpoint refuses the whole batch, there is one.
+pub(super) fn replies(stream: TcpStream) -> Result<Vec<Value>> {
+    let mut replies = match receive(stream)? {
+        Value::Array(replies) => replies,
+        refusal => vec![refusal],
+    };
+    replies.sort_by_key(|reply| reply.get("id").and_then(Value::as_u64));
+    Ok(replies)
+}
+
+/// The result in a reply, or its error.
+pub(super) fn result_of(reply: &Value) -> Result<&Value> {
+    if let Some(error) = reply.get("error") {
+        return Err(serde_json::from_value::<RpcError>(error.clone())?.into());
+    }
+    reply.get("result").context("a reply has neither result nor error")
 }
 
 /// Waits for a user's thread.
@@ -66,7 +98,8 @@ impl User {
     /// A user of a development network of one shard.
     pub(crate) fn new(key: SecretKey, network: NetworkId, rpc: SocketAddr) -> User {
         let (registry, prefix) = (registry_of(ShardAddress::ROOT), Hrp::Dev);
-        User { key, network, rpc, client: client(rpc), payments: 0, registry, prefix, patience: Duration::ZERO }
+        let (patience, payer) = (Duration::ZERO, Payer::Object);
+        User { key, network, rpc, client: client(rpc), payments: 0, registry, prefix, patience, payer, origin: None }
     }
 
     /// The same in any network. Its endpoint must belong to `shard`.
@@ -84,6 +117,21 @@ impl User {
         User { patience: PATIENCE, ..self }
     }
 
+    /// Makes it pay for its calls with its own gas.
+    pub(super) fn paying(self) -> User {
+        User { payer: Payer::Caller, ..self }
+    }
+
+    /// Sends its calls through the proxy, so that they meet the limits of one client address. It does not resubmit them.
+    pub(super) fn located(self, origin: Ipv4Addr) -> User {
+        User { origin: Some(origin), ..self }
+    }
+
+    /// The address of its key.
+    pub(super) fn address(&self) -> Address {
+        self.key.public().address()
+    }
+
     /// Pays, and waits until that is final.
     pub(crate) fn pay(&mut self, payee: Address, amount: Amount, memo: Vec<u8>) -> Result<()> {
         let payment = Payment::new(self.network, self.key.public(), Seq(self.payments), payee, amount);
@@ -95,13 +143,57 @@ impl User {
 
     /// Buys storage until its own quota has `units`.
     pub(crate) fn buy(&mut self, units: u32) -> Result<()> {
-        let own = self.key.public().address();
+        let own = self.address();
         self.pay(self.registry, OFFER, funding_memo(&own, Some(units)).into())?;
         eventually("the registry has sold storage", PATIENCE, || {
             let quota = self.client.call_value("smt_getQuota", json!({ "address": self.text(&own) }))?;
             ensure!(quota.get("units").and_then(Value::as_u64) == Some(units.into()), "the quota is {quota}");
             Ok(())
         })
+    }
+
+    /// Buys gas for its key, which has none yet.
+    pub(super) fn buy_gas(&mut self, prices: &Prices, gas: u64) -> Result<()> {
+        let own = self.address();
+        self.pay(
+            self.registry,
+            prices.price_of_gas(gas).context("no amount buys so much gas")?,
+            gas_memo(&own).into(),
+        )?;
+        eventually("the registry has sold gas", PATIENCE, || {
+            ensure!(self.gas(&[own])? != [0], "the key has none");
+            Ok(())
+        })
+    }
+
+    /// The gas that keys or objects have.
+    pub(super) fn gas(&self, holders: &[Address]) -> Result<Vec<u64>> {
+        let queries: Vec<_> = holders.iter().map(|holder| json!({ "address": self.text(holder) })).collect();
+        let balance = |reply| Ok(serde_json::from_value::<GasInfo>(result_of(reply)?.clone())?.balance.0);
+        self.batch("smt_getGas", &queries)?.iter().map(balance).collect()
+    }
+
+    /// The money that these addresses have together.
+    pub(super) fn money(&self, addresses: &[Address]) -> Result<u64> {
+        let queries: Vec<_> = addresses.iter().map(|address| json!({ "address": self.text(address) })).collect();
+        let is_unknown = |error: &RpcError| error.kind == ErrorKind::UnknownAccount;
+        let balance = |reply| match result_of(reply) {
+            Err(error) if error.downcast_ref::<RpcError>().is_some_and(is_unknown) => anyhow::Ok(0),
+            account => Ok(serde_json::from_value::<Account>(account?.clone())?.balance.0),
+        };
+        self.batch("smt_getAccount", &queries)?.iter().map(balance).sum()
+    }
+
+    /// Calls the registry about a key or an object. The numbers are the further arguments.
+    pub(super) fn manage(&self, method: RegistryMethod, holder: Address, numbers: &[u64]) -> Result<()> {
+        let (registry, method, arguments) = self.management(method, holder, numbers);
+        self.call(registry, method, &arguments).map(drop)
+    }
+
+    /// That call, for a batch.
+    pub(super) fn management(&self, method: RegistryMethod, holder: Address, numbers: &[u64]) -> Invocation {
+        let arguments = [bytes(&holder.0)].into_iter().chain(numbers.iter().copied().map(Cbor::from));
+        (self.registry, method as u32, arguments.collect())
     }
 
     /// The parameters of `smt_submitOperation` for a call in a new lane. It can run only with seq 0.
@@ -114,6 +206,7 @@ impl User {
             seq,
             expires_us: Clock::start().now().saturating_add(CALL_US),
             fuel: MAX_REGISTRY_FUEL,
+            payer: if object == self.registry { Payer::Caller } else { self.payer },
             method,
             arguments: Bounded::truncated(encode(arguments)),
         };
@@ -126,14 +219,22 @@ impl User {
     }
 
     fn answer(&self, method: &'static str, params: &Value) -> Result<Vec<u8>> {
-        let result = retry(Instant::now(), self.patience, || self.client.call_value(method, params.clone()))?;
+        let result = if self.origin.is_some() {
+            result_of(self.batch(method, std::slice::from_ref(params))?.first().context("no reply")?)?.clone()
+        } else {
+            retry(Instant::now(), self.patience, || self.client.call_value(method, params.clone()))?
+        };
         Ok(hex::decode(result.get("answer").and_then(Value::as_str).context("a result without an answer")?)?)
     }
 
     /// Sends calls without waiting for their outcomes.
-    pub(crate) fn fire(&self, calls: impl Iterator<Item = (Address, u32, Vec<Cbor>)>) -> Result<()> {
-        let sign = |(object, method, arguments): (_, _, Vec<Cbor>)| self.sign(object, method, &arguments, Seq(0), 1);
-        self.batch("smt_submitOperation", &calls.map(sign).collect::<Vec<_>>())
+    pub(crate) fn fire(&self, calls: impl Iterator<Item = Invocation>) -> Result<()> {
+        self.batch("smt_submitOperation", &self.sign_all(calls, 1)).map(drop)
+    }
+
+    /// The parameters of `smt_submitOperation` for each of these calls.
+    pub(super) fn sign_all(&self, calls: impl Iterator<Item = Invocation>, timeout_ms: u32) -> Vec<Value> {
+        calls.map(|(object, method, arguments)| self.sign(object, method, &arguments, Seq(0), timeout_ms)).collect()
     }
 
     /// Calls a getter.
@@ -143,14 +244,23 @@ impl User {
 
     /// Calls a getter `count` times at once, whatever it answers.
     pub(crate) fn read_many(&self, object: Address, method: u32, count: usize) -> Result<()> {
-        self.batch("smt_readObject", &vec![self.reading(object, method, &[]); count])
+        self.batch("smt_readObject", &vec![self.reading(object, method, &[]); count]).map(drop)
     }
 
-    /// Sends requests and ignores their answers.
-    fn batch(&self, method: &str, all: &[Value]) -> Result<()> {
-        let request = |params: &Value| json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params });
-        let send = |some: &[Value]| post(self.rpc, &some.iter().map(request).collect::<Value>().to_string()).map(drop);
-        all.chunks(BATCH).try_for_each(send)
+    /// Sends requests in batches, and returns their replies.
+    pub(super) fn batch(&self, method: &str, all: &[Value]) -> Result<Vec<Value>> {
+        let batches = all.chunks(BATCH).map(|some| replies(self.send(method, some)?));
+        Ok(batches.collect::<Result<Vec<_>>>()?.into_iter().flatten().collect())
+    }
+
+    /// Sends one batch, and returns its connection.
+    pub(super) fn send(&self, method: &str, all: &[Value]) -> Result<TcpStream> {
+        let request = |(id, params)| json!({ "jsonrpc": "2.0", "id": id, "method": method, "params": params });
+        let body = all.iter().enumerate().map(request).collect::<Value>().to_string();
+        match self.origin {
+            Some(origin) => forward(self.rpc, origin, &body),
+            None => send(self.rpc, "", &body),
+        }
     }
 
     /// Publishes a module, and returns its hash.
@@ -171,7 +281,7 @@ impl User {
         let object = answer.as_bytes().and_then(|bytes| bytes.as_slice().try_into().ok()).context("no address")?;
         let object = Address(object);
         if let more @ 1.. = units.saturating_sub(1) {
-            self.call(self.registry, RegistryMethod::Assign as u32, &[bytes(&object.0), more.into()])?;
+            self.manage(RegistryMethod::Assign, object, &[more.into()])?;
         }
         Ok(object)
     }

@@ -6,11 +6,18 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use smt_genesis::load_account;
-use smt_types::{Genesis, ShardAddress};
+use smt_types::{Genesis, Prices, ShardAddress};
 
-use super::attacks::{ATTACKS, Attack, Round};
+use super::attacks::{ATTACKS, Armed, Attack};
+use super::treasury::{self, Treasury};
 use super::user::{User, join};
 use crate::network::target::Target;
+
+/// The user who hands out the attackers' gas. Those before it are the attackers of [`ATTACKS`], from 1 on.
+const BANKER: u32 = 20;
+
+/// The first of the users who attack honest objects.
+pub(super) const CROWDS: u32 = 21;
 
 /// Flags of `smt-bench attack`.
 #[derive(Clone, Debug, clap::Args)]
@@ -56,29 +63,37 @@ impl Victim {
 
     /// A key without money, which is new for each attack and round.
     pub(super) fn stranger(&self, attack: u32, round: u32) -> Result<User> {
-        self.user(round.saturating_mul(16).saturating_add(attack).saturating_add(1_000))
+        self.user(round.saturating_mul(32).saturating_add(attack).saturating_add(1_000))
     }
 
-    /// Prepares all attacks. Together they buy half of the shard's storage.
-    pub(super) fn arm(&self) -> Result<Vec<Round>> {
-        let units_max = self.genesis.limits.prices.context("the network has no prices")?.units_max;
+    pub(super) fn prices(&self) -> Result<Prices> {
+        self.genesis.limits.prices.context("the network has no prices")
+    }
+
+    /// Prepares the attacks on the shard's resources.
+    pub(super) fn arm(&self) -> Result<Vec<Armed>> {
         std::thread::scope(|scope| {
             let prepare = |(attack, number): (&'static Attack, u32)| {
-                let units = (units_max / 32).saturating_mul(attack.share);
-                scope.spawn(move || attack.prepare(self.user(number)?.patient(), units).context(attack.name))
+                scope.spawn(move || attack.arm(self.user(number)?.patient(), &self.prices()?).context(attack.name))
             };
             let threads: Vec<_> = ATTACKS.iter().zip(1..).map(prepare).collect();
             threads.into_iter().map(join).collect()
         })
     }
 
+    /// Gives these attacks their first gas.
+    pub(super) fn fund(&self, attacks: &[Armed]) -> Result<Treasury> {
+        let payers = attacks.iter().flat_map(|attack| attack.payers.iter().copied()).collect();
+        Treasury::open(self.user(BANKER)?.patient(), self.prices()?, payers)
+    }
+
     /// Runs one attack to the end. Replicas may be down, so a round that fails is repeated by another stranger.
-    fn persist(&self, attack: &Attack, index: u32, mut round: Round, options: &Options) -> Result<Rounds> {
+    fn persist(&self, mut attack: Armed, index: u32, options: &Options) -> Result<(&'static str, Rounds)> {
         let (start, mut rounds) = (Instant::now(), Rounds::default());
         let left = || Duration::from_secs(options.duration).saturating_sub(start.elapsed());
         for attempt in (0..u32::MAX).take_while(|_| !left().is_zero()) {
             let began = Instant::now();
-            match round(&self.stranger(index, attempt)?.patient(), rounds.done) {
+            match (attack.round)(&self.stranger(index, attempt)?.patient(), rounds.done) {
                 Ok(()) => rounds.done = rounds.done.saturating_add(1),
                 Err(error) => {
                     eprintln!("{} s, {}: {error:#}", start.elapsed().as_secs(), attack.name);
@@ -88,11 +103,21 @@ impl Victim {
             let pause = attack.pause.saturating_mul(options.slower);
             std::thread::sleep(pause.saturating_sub(began.elapsed()).min(left()));
         }
-        Ok(rounds)
+        Ok((attack.name, rounds))
+    }
+
+    /// The treasury's refills as one more attack. The banker takes the replicas in turn, because each may be down.
+    fn refills(&self, mut treasury: Treasury) -> Armed {
+        let mut endpoints = self.endpoints.clone().into_iter().cycle();
+        let round = Box::new(move |_: &User, _| {
+            treasury.banker = treasury.banker.clone().at(endpoints.next().context("no replica")?);
+            treasury.refill().map(drop)
+        });
+        Armed::new("refills of gas", treasury::PAUSE, (round, Vec::new()))
     }
 }
 
-/// Prints `armed`, attacks, and prints the rounds of each attack as JSON. The attackers' scheduled calls go on for ever.
+/// Prints `armed`, attacks, and prints the rounds of each attack as JSON. Afterwards the attackers' scheduled calls use up their last gas.
 ///
 /// # Errors
 /// The endpoints are not those of one shard, or an attack cannot be prepared.
@@ -102,13 +127,12 @@ pub fn run(options: &Options) -> Result<()> {
     ensure!(endpoints.iter().all(|endpoint| endpoint.shard == index), "the endpoints belong to different shards");
     let shard = ShardAddress::all(genesis.level).find(|shard| shard.index() == index).context("no such shard")?;
     let victim = &Victim { genesis, shard, endpoints: options.endpoints.clone(), first_account: options.first_account };
-    let armed = victim.arm()?;
+    let mut armed = victim.arm()?;
+    armed.push(victim.refills(victim.fund(&armed)?));
     println!("armed");
     let rounds = std::thread::scope(|scope| {
-        let start = |((round, attack), index): ((Round, &'static Attack), u32)| {
-            scope.spawn(move || victim.persist(attack, index, round, options).map(|rounds| (attack.name, rounds)))
-        };
-        let threads: Vec<_> = armed.into_iter().zip(ATTACKS).zip(0..).map(start).collect();
+        let start = |(attack, index)| scope.spawn(move || victim.persist(attack, index, options));
+        let threads: Vec<_> = armed.into_iter().zip(0..).map(start).collect();
         threads.into_iter().map(join).collect::<Result<BTreeMap<_, _>>>()
     })?;
     println!("{}", serde_json::to_string(&rounds)?);

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::{Read as _, Write as _};
-use std::net::{SocketAddr, TcpStream};
+use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -20,6 +20,9 @@ use crate::load::sockets::Endpoint;
 
 /// Connections used to read what accounts hold.
 const READERS: usize = 8;
+
+/// An address that replicas can take for a proxy, while the clients at 127.0.0.1 remain without limits.
+pub(crate) const PROXY: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
 
 /// A network to load.
 #[derive(Debug)]
@@ -171,23 +174,43 @@ pub(crate) fn retry<T>(began: Instant, patience: Duration, call: impl Fn() -> Re
 
 /// Sends a JSON-RPC request or batch over a connection of its own. `headers`: further lines of the head.
 pub(crate) fn send(rpc: SocketAddr, headers: &str, request: &str) -> Result<TcpStream> {
-    let mut stream = TcpStream::connect(rpc)?;
+    write_request(TcpStream::connect(rpc)?, headers, request)
+}
+
+/// The same from [`PROXY`], on behalf of the client at `address`.
+pub(crate) fn forward(rpc: SocketAddr, address: Ipv4Addr, request: &str) -> Result<TcpStream> {
+    // The standard library cannot choose the address of a connection's own end.
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
+    let stream = runtime.block_on(async {
+        let socket = tokio::net::TcpSocket::new_v4()?;
+        socket.bind((PROXY, 0).into())?;
+        socket.connect(rpc).await?.into_std()
+    })?;
+    stream.set_nonblocking(false)?;
+    write_request(stream, &format!("x-forwarded-for: {address}\r\n"), request)
+}
+
+fn write_request(mut stream: TcpStream, headers: &str, request: &str) -> Result<TcpStream> {
     stream.set_read_timeout(Some(Duration::from_secs(60)))?;
     stream.set_write_timeout(Some(Duration::from_secs(60)))?;
-    let length = request.len();
+    let (rpc, length) = (stream.peer_addr()?, request.len());
     let head =
         format!("POST / HTTP/1.1\r\nhost: {rpc}\r\nconnection: close\r\n{headers}content-length: {length}\r\n\r\n");
     write!(stream, "{head}{request}")?;
     Ok(stream)
 }
 
-/// The same, and waits for the reply.
-pub(crate) fn post(rpc: SocketAddr, request: &str) -> Result<Value> {
-    let mut stream = send(rpc, "", request)?;
+/// Waits for the reply to a request that has been sent.
+pub(crate) fn receive(mut stream: TcpStream) -> Result<Value> {
     let mut text = String::new();
     stream.read_to_string(&mut text)?;
     let (_, body) = text.split_once("\r\n\r\n").context("no answer")?;
     serde_json::from_str(body).with_context(|| format!("an answer is no JSON: {body}"))
+}
+
+/// Sends a request, and waits for the reply.
+pub(crate) fn post(rpc: SocketAddr, request: &str) -> Result<Value> {
+    receive(send(rpc, "", request)?)
 }
 
 pub(super) fn read(file: &Path) -> Result<(Genesis, Vec<Committee>)> {

@@ -7,26 +7,21 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, anyhow, ensure};
-use ciborium::Value as Cbor;
+use anyhow::{Context, Result};
 use serde_json::json;
-use smt_harness::eventually;
-use smt_ledger::objects::{NO_ARGUMENTS, RegistryMethod};
-use smt_pool::{Data, Draft, Head, Log, Order, Pool, Prover, SpendingKey, Transfer, VerifyingKey, insecure};
+use smt_pool::{Prover, Transfer};
 use smt_types::crypto::SecretKey;
-use smt_types::{Address, Amount, Digest, NetworkId, ShardAddress};
+use smt_types::{Amount, NetworkId, ShardAddress};
 
-use super::{Answered, Bench, CLIENTS, Kind, LONG, median};
-use crate::hostile::user::{User, bytes, join};
+use super::{Answered, Bench, CLIENTS, Kind, median};
+use crate::hostile::pool::{self, Founder};
+use crate::hostile::user::{User, join};
 use crate::load::schedule::to_u64;
 use crate::measure::quantile;
 use crate::network::processes::{Layout, program};
 
 /// Transfers that wait at once.
 const SENDERS: usize = 12;
-
-/// The pool's getter for its head.
-const HEAD: u32 = 2;
 
 /// Flags of `smt-bench private`.
 #[derive(Clone, Debug, clap::Args)]
@@ -47,9 +42,7 @@ pub struct Options {
 
 /// A pool, and somebody with money in it.
 struct Payer {
-    pool: Pool,
-    user: User,
-    key: SpendingKey,
+    founder: Founder,
     network: NetworkId,
     endpoints: Vec<SocketAddr>,
 }
@@ -58,41 +51,15 @@ impl Payer {
     fn new(bench: &Bench) -> Result<Payer> {
         let (network, endpoints) = (bench.clients.first().context("no clients")?.network, bench.endpoints());
         let account = smt_genesis::load_account(1, ShardAddress::ROOT, 3 * CLIENTS);
-        let mut user = User::new(account, network, *endpoints.first().context("no endpoints")?);
-        let terms = smt_pool::terms(&Digest::ZERO, &VerifyingKey::development(), Amount::ZERO);
-        let arguments = [user.publish(smt_pool::PROGRAM)?, bytes(&terms.to_arguments())];
-        let address = Address(decode(&user.call(user.registry, RegistryMethod::Create as u32, &arguments)?)?);
-        let key = SpendingKey::from_seed(&[1; 32]);
-        user.pay(address, Amount(1_000_000), key.viewing_key().deposit_memo(&[0; 32]).into())?;
-        Ok(Payer { pool: Pool { address, terms, fee: Amount::ZERO }, user, key, network, endpoints })
-    }
-
-    fn read<T: Data>(&self, method: u32, arguments: &[u8]) -> Result<T> {
-        decode(&self.user.read(self.pool.address, method, &ciborium::from_reader::<Vec<Cbor>, _>(arguments)?)?)
-    }
-
-    /// Waits until the log has exactly so many entries.
-    fn head(&self, entries: usize) -> Result<Head> {
-        eventually("the pool has an entry for each deposit and transfer", LONG, || {
-            let head: Head = self.read(HEAD, NO_ARGUMENTS)?;
-            ensure!(head.entries as usize == entries, "it has {} instead of {entries}", head.entries);
-            Ok(head)
-        })
-    }
-
-    /// A payment from a log of so many entries, which fit one page.
-    fn draft(&self, entries: usize) -> Result<(Log, Draft)> {
-        let head = self.head(entries)?;
-        let log = Log::new(self.read(smt_pool::ENTRIES, &smt_pool::entries_arguments(0))?, &head)?;
-        let payee = SpendingKey::from_seed(&[2; 32]).viewing_key().address();
-        let order = Order::Send { payee, amount: Amount(5), memo: String::new() };
-        let draft = Draft::new(&self.pool, &log, &self.key, &log.scan(&self.key.viewing_key()), &order)?;
-        Ok((log, draft))
+        let user = User::new(account, network, *endpoints.first().context("no endpoints")?);
+        let mut founder = Founder::new(user, Amount::ZERO)?;
+        founder.deposit()?;
+        Ok(Payer { founder, network, endpoints })
     }
 
     /// Proves a payment as a wallet does, with a new prover, and submits it. Returns the seconds for the key and for the proof.
     fn prove(&self, entries: usize) -> Result<(f64, f64)> {
-        let ((_, draft), start) = (self.draft(entries)?, Instant::now());
+        let (draft, start) = (self.founder.forger(entries)?.draft, Instant::now());
         let (prover, ready) = (Prover::development()?, Instant::now());
         let (transfer, proof_s) = (prover.prove(&draft)?, ready.elapsed().as_secs_f64());
         self.submit(&[transfer], f64::INFINITY)?;
@@ -106,9 +73,9 @@ impl Payer {
             let calls = transfers.iter().enumerate().skip(first).step_by(SENDERS).map(|(number, transfer)| {
                 std::thread::sleep(Duration::from_secs_f64(number as f64 / rate).saturating_sub(start.elapsed()));
                 let [seed, _] = transfer.spend.nullifiers;
-                let argument = ciborium::from_reader(transfer.to_bytes().as_slice())?;
+                let (address, arguments) = (self.founder.pool.address, pool::arguments(transfer)?);
                 let stranger = User::new(SecretKey::from_seed(seed), self.network, rpc);
-                stranger.call(self.pool.address, smt_pool::TRANSFER, &[argument]).map(|_| start.elapsed())
+                stranger.call(address, smt_pool::TRANSFER, &arguments).map(|_| start.elapsed())
             });
             calls.collect::<Result<Vec<_>>>()
         };
@@ -118,31 +85,6 @@ impl Payer {
             Ok(threads.into_iter().map(join).collect::<Result<Vec<_>>>()?.concat())
         })
     }
-}
-
-/// Makes any number of transfers like one draft.
-struct Forger {
-    log: Log,
-    draft: Draft,
-    made: usize,
-}
-
-impl Forger {
-    fn make(&mut self, pool: &Pool, count: usize) -> Vec<Transfer> {
-        self.made = self.made.saturating_add(count);
-        let next = || {
-            for nullifier in &mut self.draft.spend.nullifiers {
-                *nullifier = blake3::hash(nullifier).into();
-                nullifier[0] = 0;
-            }
-            insecure::forge(pool, &self.log, self.draft.spend.clone())
-        };
-        std::iter::repeat_with(next).take(count).collect()
-    }
-}
-
-fn decode<T: Data>(bytes: &[u8]) -> Result<T> {
-    T::from_bytes(bytes).map_err(|_| anyhow!("an answer has another type than expected"))
 }
 
 /// The median and the 99th percentile.
@@ -165,9 +107,9 @@ pub fn run(options: &Options) -> Result<()> {
         "time to prove a transfer on {threads} threads: {proof_s:.2} s, after {key_s:.2} s for the development key"
     );
 
-    let (log, draft) = payer.draft(proofs.saturating_add(1))?;
-    let mut forger = Forger { log, draft, made: 0 };
-    let transfers = forger.make(&payer.pool, burst);
+    let mut forger = payer.founder.forger(proofs.saturating_add(1))?;
+    let mut forge = |count| std::iter::repeat_with(|| forger.make()).take(count).collect::<Vec<_>>();
+    let transfers = forge(burst);
     let (start, cpu) = (Instant::now(), Bench::cpu(&bench.processes));
     payer.submit(&transfers, f64::INFINITY)?;
     let most = burst as f64 / start.elapsed().as_secs_f64();
@@ -181,7 +123,7 @@ pub fn run(options: &Options) -> Result<()> {
     // In turn, so that all see the same machine.
     for _ in 0..rounds {
         for (load, reached, answered) in &mut loads {
-            let transfers = forger.make(&payer.pool, usize::try_from(to_u64(*load * seconds))?);
+            let transfers = forge(usize::try_from(to_u64(*load * seconds))?);
             let (payments, times) = bench.run(Kind::Payment, rate, seconds, |_| payer.submit(&transfers, *load))?;
             answered.extend(payments);
             // Transfers that fall behind are answered after the payments have ended.
@@ -199,7 +141,7 @@ pub fn run(options: &Options) -> Result<()> {
             p50 / alone
         );
     }
-    payer.head(forger.log.entries().len().saturating_add(forger.made))?;
+    payer.founder.head(forger.entries)?;
     if let Some(path) = &options.json {
         let figures = json!({
             "key_s": key_s, "proof_s": proof_s, "transfers_per_second": most, "transfer_cpu_ms": cpu_ms,

@@ -21,7 +21,7 @@ use smt_ledger::objects::MAX_FUEL;
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
 use smt_types::patch;
-use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payment, Seq, ShardAddress};
+use smt_types::{Address, Amount, Bounded, Canonical as _, NetworkId, Operation, Payer, Payment, Seq, ShardAddress};
 
 use super::system::{Cluster, Event, Output, Protocol, Role, TEXT, TIMEOUT};
 use crate::load::schedule::to_u64;
@@ -239,6 +239,7 @@ impl Protocol for Socket {
                     seq: Seq(seq),
                     expires_us: start_us.saturating_add(CALL_US),
                     fuel: MAX_FUEL,
+                    payer: Payer::Object,
                     method: call.method,
                     arguments: Bounded::truncated(call.arguments.0.clone()),
                 };

@@ -13,19 +13,19 @@ use crate::snapshot::Held;
 use crate::store::{self, Meta};
 use crate::tries::build_trie;
 use crate::{AccountProof, ObjectProof, history};
-use smt_consensus::budget::Budget;
+use smt_consensus::budget::{Budget, Share};
 use smt_consensus::ports::{
     ApplyError, Arrivals, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot, Task,
-    Write, recorded,
+    Unpaid, Write, recorded,
 };
 use smt_consensus::table::PREFETCH_MAX;
 use smt_trie::{History, Root, Settings, Trie};
+use smt_types::Budgets;
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Credit};
 use smt_types::genesis::GenesisError;
 use smt_types::header::LinkChanges;
 use smt_types::log::Item;
-use smt_types::operation::Operation;
 use smt_types::{
     Address, Amount, CutValue, Digest, Epoch, Genesis, LaneId, Limits, LogPoint, PaymentId, Rules, Seq, ShardAddress,
     Slot,
@@ -370,7 +370,7 @@ impl Ledger for ShardLedger {
         if self.planned.borrow().as_ref().is_some_and(|planned| planned.key == key) {
             return Ok(());
         }
-        let plan = self.base().plan(value, payments, credits, &[])?;
+        let plan = self.base().plan(value, payments, credits, &[], Amount::ZERO)?;
         *self.planned.borrow_mut() = Some(Planned { key, plan });
         Ok(())
     }
@@ -389,12 +389,12 @@ impl Ledger for ShardLedger {
     ) -> Result<Arrivals, CutError> {
         assert_eq!(Some(value.epoch), self.epoch.next(), "cuts of shard {} are consecutive", self.shard);
         let key = Planned::key(value, payments, credits);
-        // The check could not know what objects send: their entries need not have been final then.
-        let mut sent = self.objects.sent(value.log.end);
-        let holds = |planned: &Planned| planned.key == key && sent.is_empty();
+        // The check could not know what objects send and spend: their entries need not have been final then.
+        let (mut sent, gas_fees) = (self.objects.sent(value.log.end), self.objects.gas_fees(value.log.end));
+        let holds = |planned: &Planned| planned.key == key && sent.is_empty() && gas_fees == Amount::ZERO;
         let mut plan = match self.planned.take().filter(holds) {
             Some(planned) => planned.plan,
-            None => self.base().plan(value, payments, credits, &sent)?,
+            None => self.base().plan(value, payments, credits, &sent, gas_fees)?,
         };
         sent.append(&mut plan.refused);
         sent.retain(Credit::is_recorded);
@@ -476,19 +476,26 @@ impl Ledger for ShardLedger {
         self.objects.uncut_bytes()
     }
 
-    fn holder(&self, operation: &Operation) -> Address {
-        let is_registry = self.live_objects().registry == operation.object;
-        if is_registry { operation.caller.address() } else { operation.object }
+    fn budgets(&self) -> Budgets {
+        self.objects.budgets()
+    }
+
+    fn change_budgets(&mut self, budgets: Budgets) {
+        if let Some(execution) = &mut self.execution {
+            execution.objects.change_budgets(budgets);
+        }
+    }
+
+    fn share(&self, lane: &LaneId) -> Share {
+        self.live_objects().share(lane)
     }
 
     fn units(&self, holder: &Address) -> u32 {
         self.live_objects().units(holder)
     }
 
-    fn has_quota(&self, operation: &Operation) -> bool {
-        let live = self.live_objects();
-        live.registry != operation.object
-            || live.may_call_registry(&operation.caller.address(), operation.method, &operation.arguments)
+    fn unpaid(&self, lane: &LaneId, time_us: u64) -> Option<Unpaid> {
+        self.live_objects().unpaid(lane, time_us)
     }
 
     fn lend_objects(&mut self) -> Arc<dyn Runner> {

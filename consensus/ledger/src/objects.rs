@@ -11,6 +11,7 @@
 //! | | `failure`, `built_in` | the errors of a call; CBOR for built-in programs |
 //! | | `instance` | an object's program, owner and pending upgrade |
 //! | | `size`, `price` | what rows cost, and quotas; the price of storage |
+//! | | `gas`, `budgets` | gas balances, sponsors and rates; the rates of the shard's buckets |
 //! | | `pending` | the messages whose replies have not run |
 //! | | `queue`, `records` | each object's balance and waiting calls; the registry's state |
 //! | | `room` | which messages of a cut may wait |
@@ -21,6 +22,8 @@
 //! | | `crypto` | SHA-256, and the verification of signatures |
 //! | | `proofs` | Poseidon, and the verification of Groth16 proofs |
 //! | | `charges`, `deposits` | who pays for a row, and whether a call fits; buying and releasing storage |
+//! | | `refills` | buying, moving and releasing gas; naming members |
+//! | | `usage`, `tab` | the bytes that an item takes from the shard's budget; whether its payer covers it |
 //! | | `removal`, `creation` | how an object ends; how it begins |
 //! | programs | `defect`, `structure` | why a module is refused; the limits on its structure |
 //! | | `data_type` | the types of arguments, answers and stored values |
@@ -29,14 +32,15 @@
 //! | | `program` | the trait that all programs implement |
 //! | | `limiter`, `host`, `sandbox`, `engine` | WebAssembly: an instance's memory, host functions, reusing instances, compiling and running |
 //! | | `programs` | the compiled modules of a state |
-//! | | `key_value`, `registry` | the built-in table; publishing programs and creating objects |
+//! | | `key_value`, `publishers`, `registry` | the built-in table; who pays for a program; publishing programs and creating objects |
 //! | the shard | `live` | the live state: finds an object's program and calls it |
 //! | | `browse` | lists objects, entries and scheduled calls for readers |
 //! | | `quotas` | quotas for readers, and their audit |
+//! | | `metering` | charges items to their payers |
 //! | | `messages` | delivers messages and replies, and calls their methods |
 //! | | `scheduled`, `upgrade` | work without a client: queued calls, and converting state |
-//! | | `usage` | the bytes that an item takes from the shard's budget |
 //! | | `entry` | runs a log entry |
+//! | | `simulation` | tries a call on a copy |
 //! | | `runs` | runs entries on a copy of the live state, off the core's thread |
 //! | | `rehearsal`, `trial` | a dry run of an upgrade; objects without a log, for tests |
 //! | | `dry_run` | one call of a module on the state of a program's unit test |
@@ -45,6 +49,7 @@
 
 mod bill;
 mod browse;
+mod budgets;
 mod built_in;
 mod call;
 mod charges;
@@ -60,6 +65,7 @@ mod engine;
 mod entry;
 mod failure;
 mod fit;
+mod gas;
 mod host;
 mod instance;
 mod journal;
@@ -69,6 +75,7 @@ mod limiter;
 mod live;
 mod map;
 mod messages;
+mod metering;
 mod outbound;
 mod pending;
 mod pinned;
@@ -76,9 +83,11 @@ mod price;
 mod program;
 mod programs;
 mod proofs;
+mod publishers;
 mod queue;
 mod quotas;
 mod records;
+mod refills;
 mod registry;
 mod rehearsal;
 mod removal;
@@ -86,9 +95,11 @@ mod room;
 mod runs;
 mod sandbox;
 mod scheduled;
+mod simulation;
 mod size;
 mod state;
 mod structure;
+mod tab;
 mod tables;
 #[cfg(test)]
 mod tests;
@@ -105,17 +116,20 @@ pub use dry_run::dry_run;
 pub use engine::{call_once, describe};
 pub use entry::{Replay, Touched};
 pub use failure::{invalid_arguments, refuse, unknown_method};
+pub use gas::Gas;
 pub use instance::{Instance, Step, Upgrade};
 pub use journal::{Journal, KeyRange, ReadSet};
 pub use key_value::KeyValue;
 pub use live::{LiveObjects, Queried, built_in, built_in_description, registry_of};
+pub use metering::Funds;
 pub use pending::Pending;
-pub use price::{MAX_MEMO_UNITS, funding_memo, price_of};
+pub use price::{MAX_MEMO_UNITS, funding_memo, gas_memo, price_of};
 pub use program::Program;
 pub use queue::Failing;
 pub use records::{PART_BYTES, object_key, program_cost};
-pub use registry::{MAX_REGISTRY_FUEL, NO_QUOTA, RegistryMethod};
+pub use registry::{MAX_REGISTRY_FUEL, RegistryMethod};
 pub use rehearsal::{Rehearsal, program_hash, rehearse};
+pub use simulation::{Attempt, Simulated};
 pub use size::{OBJECT_BYTES, Quota, Usage, compiled_cost, row_cost, units_for};
 pub use smt_types::proof::{trie_key, value_digest};
 pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};

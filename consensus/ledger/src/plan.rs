@@ -42,7 +42,7 @@ pub(crate) struct Plan {
     pub(crate) credited: Vec<(ShardAddress, u64, Credit)>,
     /// Messages and replies for this shard's objects. Those of one sender are in its order.
     pub(crate) for_objects: Vec<Credit>,
-    /// What the fee account collects.
+    /// What the fee account collects for payments and for gas.
     pub(crate) fees: Amount,
     /// The replies to messages that have found no room.
     pub(crate) refused: Vec<Credit>,
@@ -88,7 +88,7 @@ impl Base<'_> {
         self.accounts.get(address).copied().unwrap_or_default()
     }
 
-    /// Checks a cut and computes what it changes. `sent`: what objects have sent in its entries of the log. That never makes a cut
+    /// Checks a cut and computes what it changes. `sent`: what objects have sent in its entries of the log, whose gas has cost `gas_fees`. That never makes a cut
     /// invalid: objects spend only what earlier cuts have credited to them. Nor does a lack of room for messages, because a refusal
     /// takes back only what this cut has credited.
     pub(crate) fn plan(
@@ -97,6 +97,7 @@ impl Base<'_> {
         payments: &[Known<'_>],
         credits: &[(ShardAddress, Vec<Credit>)],
         sent: &[Credit],
+        gas_fees: Amount,
     ) -> Result<Plan, CutError> {
         let slots = self.slots(value, payments)?;
         let mut planner = Planner {
@@ -116,6 +117,8 @@ impl Base<'_> {
             planner.add(credit.payer, debit.saturating_neg());
             planner.send(credit.clone())?;
         }
+        let debit = planner.charge(Amount::ZERO, gas_fees)?;
+        planner.add(self.objects.live().registry, debit.saturating_neg());
         planner.consume(value, credits)?;
         if let Some(account) = self.fee_account {
             planner.add(account, planner.fees.0.into());

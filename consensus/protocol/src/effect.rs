@@ -229,9 +229,9 @@ pub enum Unordered {
     /// This replica has stopped trying. The same bytes may be sent again.
     #[error("the operation was not ordered in time")]
     Expired,
-    /// A key without a quota calls the registry.
-    #[error("this key has no storage quota, so it cannot call the registry; buy one with `smt-node object fund`")]
-    NoQuota,
+    /// Its payer cannot cover it now.
+    #[error("{}", .0.shortage)]
+    Unpaid(crate::ports::Unpaid),
     /// The pool is full, and no share holds more of it than this operation's.
     #[error("too many operations wait ({held}), above all for this object; send the same bytes again later")]
     Overloaded {

@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | [`log`] | entries and votes: what this replica may sign, what is final |
 //! | [`failover`] | when to suspect the sequencer, and what a cut decides about the log |
-//! | [`shares`] | each quota's share of the budget |
+//! | [`shares`] | each payer's share of the budget |
 //! | [`delays`] | which waiting the sequencer is to blame for |
 //! | [`pool`] | operations that wait |
 //! | [`load`] | what entries have used, and what waits: operations, deliveries, scheduled calls, upgrades |

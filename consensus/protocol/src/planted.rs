@@ -76,6 +76,10 @@ pub enum Bug {
     PayDespiteFailure,
     /// An object keeps a payment that its program has not accepted.
     KeepRefusedPayment,
+    /// An object pays for its members and guests without regard to its rates.
+    IgnoreRates,
+    /// An object pays for an operation whose caller has chosen to pay.
+    ChargeObjectForCaller,
     /// Hierarchy: what one replica says of a triangle counts.
     BelieveOneReplica,
     /// Progress: a report joins a cut whatever its stamp is.
@@ -130,7 +134,7 @@ pub enum Bug {
 
 impl Bug {
     /// Those that simulated networks catch.
-    pub const ALL: [Bug; 25] = [
+    pub const ALL: [Bug; 27] = [
         Bug::SkipVoteSync,
         Bug::SkipAppliedSync,
         Bug::RecomputeVote,
@@ -155,6 +159,8 @@ impl Bug {
         Bug::DeliverBeforeCut,
         Bug::PayDespiteFailure,
         Bug::KeepRefusedPayment,
+        Bug::IgnoreRates,
+        Bug::ChargeObjectForCaller,
         Bug::BelieveOneReplica,
     ];
 

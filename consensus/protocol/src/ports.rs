@@ -1,13 +1,14 @@
 //! What the core asks of the world behind it: a [`Ledger`] for balances and cuts, a [`Reader`] for what is durable.
 
-use crate::budget::{Budget, Used};
+use crate::budget::{Budget, Share, Used};
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::{Channel, Credit};
+use smt_types::gas::Shortage;
 use smt_types::header::LinkChanges;
 use smt_types::log::{Entry, Item, position_of};
 use smt_types::operation::{Notes, Outcome};
 use smt_types::{
-    Address, Amount, CutValue, Digest, Epoch, LaneId, Operation, OperationId, Payment, PaymentId, Rules, Seq,
+    Address, Amount, Budgets, CutValue, Digest, Epoch, LaneId, OperationId, Payment, PaymentId, Rules, Seq,
     ShardAddress, SignedPayment, Slot,
 };
 use std::any::Any;
@@ -286,6 +287,15 @@ pub struct LaneState {
     pub is_open: bool,
 }
 
+/// Why the payer of a lane cannot cover an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Unpaid {
+    /// What is short.
+    pub shortage: Shortage,
+    /// How long a rate needs to recover, microseconds. `None` if waiting does not help.
+    pub wait_us: Option<u64>,
+}
+
 /// Work for the log that no client asks for: a delivery, a call from an object's queue, or the next step of an upgrade.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Task {
@@ -465,14 +475,20 @@ pub trait Ledger {
     /// Bytes that the entries have used which have been run and are in no cut.
     fn uncut_bytes(&self) -> u64;
 
-    /// Whose share of the budget an operation uses: its object's, or in the registry its caller's.
-    fn holder(&self, operation: &Operation) -> Address;
+    /// The rates of the buckets after the newest cut.
+    fn budgets(&self) -> Budgets;
+
+    /// Makes `budgets` hold after the cut that has just been begun. No entry of the log may have been run beyond that cut.
+    fn change_budgets(&mut self, budgets: Budgets);
+
+    /// The share of the budget that the operations of a lane use.
+    fn share(&self, lane: &LaneId) -> Share;
 
     /// The weight of a holder's share; at least 1.
     fn units(&self, holder: &Address) -> u32;
 
-    /// False for a call of the registry by a key that needs a quota and has none.
-    fn has_quota(&self, operation: &Operation) -> bool;
+    /// Why the payer of a lane cannot cover the most that an operation may cost at `time_us`. `None` if it can, or if work is free.
+    fn unpaid(&self, lane: &LaneId, time_us: u64) -> Option<Unpaid>;
 
     /// A copy of the live objects for the executor. They stay as they are until [`Ledger::return_objects`]:
     /// what cuts bring for them meanwhile is added then.

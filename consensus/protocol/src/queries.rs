@@ -127,10 +127,10 @@ impl<L: Ledger> Replica<L> {
         self.parts.order.pooled()
     }
 
-    /// The bounds of the shard, and prices.
+    /// The rates of the shard's buckets after the newest cut.
     #[must_use]
-    pub fn limits(&self) -> smt_types::Limits {
-        self.id.network.limits
+    pub fn budgets(&self) -> smt_types::Budgets {
+        self.ledger().budgets()
     }
 
     /// Payments that the gateway's queue has room for.

@@ -1,16 +1,18 @@
 //! Callers of shared objects: each calls one object through any replica, in its own order, and repeats the same bytes
 //! until somebody answers. One in each shard is hasty: its operations expire within seconds, and it replays old ones.
+//! With prices, some callers pay with their own gas, and others let their object pay.
 
+use crate::club;
 use crate::keys;
 use crate::random::Random;
 use crate::shape::{NETWORK, Shape};
 use crate::trader::{self, Call};
 use crate::world::START_US;
 use smt_consensus::{Done, Unordered};
-use smt_ledger::objects::{MAX_REGISTRY_FUEL, RegistryMethod, built_in, registry_of};
+use smt_ledger::objects::{MAX_REGISTRY_FUEL, RegistryMethod, built_in, program_hash, registry_of};
 use smt_types::message::NodeId;
 use smt_types::operation::{LIFETIME_US, Operation};
-use smt_types::{Address, Bounded, PublicKey, ReplicaIndex, Seq, ShardAddress, SignedOperation};
+use smt_types::{Address, Bounded, Payer, PublicKey, ReplicaIndex, Seq, ShardAddress, SignedOperation};
 
 /// Callers of each shard.
 const CALLERS: usize = 3;
@@ -45,8 +47,14 @@ pub struct Called {
 #[derive(Clone, Debug)]
 pub struct Caller {
     key: PublicKey,
-    /// The table, the registry or a trader.
+    /// The table, the registry, a trader or a club.
     pub object: Address,
+    /// Who pays for its operations.
+    pub payer: Payer,
+    /// Whether its object may stop paying for it for good.
+    may_go_unpaid: bool,
+    /// How many traders it creates, if it calls the registry.
+    traders: usize,
     /// Its shard.
     pub shard: ShardAddress,
     /// Whether its operations expire within seconds. Nothing waits for them.
@@ -55,27 +63,38 @@ pub struct Caller {
     pub called: Vec<Called>,
 }
 
-/// The callers of all shards. With `traders`, one more of each shard publishes that program, creates objects and upgrades them.
+fn key_of(shard: ShardAddress, number: u64) -> PublicKey {
+    keys::public_key(4, u64::from(shard.index()) * CALLERS as u64 + number)
+}
+
+/// The callers of all shards. One more of each shard publishes programs and manages their objects: traders if `has_traders`, and a club if
+/// the network has prices.
 #[must_use]
-pub fn callers(shape: &Shape, traders: bool) -> Vec<Caller> {
+pub fn callers(shape: &Shape, has_traders: bool) -> Vec<Caller> {
+    let (has_prices, traders) = (shape.genesis.limits.prices.is_some(), if has_traders { TRADERS } else { 0 });
     let of = |&shard: &ShardAddress| {
         let caller = move |(object, number): (Address, u64)| {
-            let key = keys::public_key(4, u64::from(shard.index()) * CALLERS as u64 + number);
-            Caller { key, object, shard, is_hasty: number == CALLERS as u64 - 1, called: Vec::new() }
+            let pays = object == registry_of(shard) || (has_prices && number == 1);
+            let (key, payer) = (key_of(shard, number), if pays { Payer::Caller } else { Payer::Object });
+            let is_hasty = number == CALLERS as u64 - 1;
+            Caller { key, object, payer, may_go_unpaid: false, traders, shard, is_hasty, called: Vec::new() }
         };
-        [built_in(shard); CALLERS].into_iter().chain(traders.then(|| registry_of(shard))).zip(0..).map(caller)
+        let registry = (has_traders || has_prices).then(|| registry_of(shard));
+        [built_in(shard); CALLERS].into_iter().chain(registry).zip(0..).map(caller)
     };
     shape.shards.iter().flat_map(of).collect()
 }
 
-/// Signs a call in lane 0. It can run during the first nine minutes of a simulation.
+/// Signs a call in lane 0. It can run during the first nine minutes of a simulation. Its object pays, unless that is a registry.
 #[must_use]
 pub fn sign(caller: PublicKey, object: Address, seq: u64, (method, values): Call) -> SignedOperation {
     let mut arguments = Vec::new();
     ciborium::into_writer(&values, &mut arguments).unwrap();
     let (seq, fuel, arguments) = (Seq(seq), MAX_REGISTRY_FUEL, Bounded::truncated(arguments));
     let (lane, expires_us) = (0, START_US + PATIENT_US);
-    keys::sign_operation(Operation { network: NETWORK, object, caller, lane, seq, expires_us, fuel, method, arguments })
+    let is_registry = (0..=3).any(|level| object == registry_of(object.shard(level)));
+    let (network, payer) = (NETWORK, if is_registry { Payer::Caller } else { Payer::Object });
+    keys::sign_operation(Operation { network, object, caller, lane, seq, expires_us, fuel, payer, method, arguments })
 }
 
 /// The same operation with another expiry.
@@ -103,20 +122,47 @@ impl Caller {
         self.key.address()
     }
 
+    /// Whether a run waits for the answers to all its operations.
+    #[must_use]
+    pub fn is_awaited(&self) -> bool {
+        !self.is_hasty && !self.may_go_unpaid
+    }
+
+    /// What a publisher would call next: it creates its objects, and then manages them.
+    fn manage(&self, traders: &[Address], clubs: &[Address], has_prices: bool, random: &mut Random) -> Option<Call> {
+        let programs = [(trader::MODULE, self.traders), (club::MODULE.as_slice(), usize::from(has_prices))];
+        let set_up = |(module, count)| [trader::publish(module), vec![trader::create(module); count]].concat();
+        let mut first = programs.into_iter().filter(|(_, count)| *count > 0).flat_map(set_up);
+        let mut one_of = |objects: &[Address], chance| {
+            objects.iter().copied().find(|object| chance > 0 && self.shard.contains(object) && random.chance(chance))
+        };
+        let upgraded = one_of(traders, 20);
+        let [resized, managed] =
+            [traders, &[clubs, traders].concat()].map(|objects| one_of(objects, 100 * u64::from(has_prices)));
+        let next = first.nth(self.called.len()).or(upgraded.map(|object| trader::upgrade(&object, trader::MODULE)));
+        next.or_else(|| Some(trader::manage_gas(&managed?, random))).or_else(|| Some(trader::resize(&resized?, random)))
+    }
+
     /// What it would call next.
-    pub fn draw(&self, traders: &[Address], shape: &Shape, now: u64, random: &mut Random) -> Option<SignedOperation> {
+    pub fn draw(
+        &self,
+        traders: &[Address],
+        clubs: &[Address],
+        shape: &Shape,
+        now: u64,
+        random: &mut Random,
+    ) -> Option<SignedOperation> {
         let seq = self.called.len();
         let call = if self.is_counting() {
             (3, vec![if self.is_hasty { "hasty" } else { COUNT }.into(), 1.into()])
         } else if traders.contains(&self.object) {
             trader::any(traders, shape, now, random)
+        } else if !clubs.contains(&self.object) {
+            self.manage(traders, clubs, shape.genesis.limits.prices.is_some(), random)?
+        } else if seq == 0 && self.key == key_of(self.shard, CALLERS as u64) {
+            (club::START, Vec::new())
         } else {
-            let first = [trader::publish(trader::MODULE), vec![trader::create(trader::MODULE); TRADERS]].concat();
-            let upgraded = traders.iter().find(|trader| self.shard.contains(trader) && random.chance(20));
-            let has_prices = shape.genesis.limits.prices.is_some();
-            let resized = traders.iter().find(|trader| has_prices && self.shard.contains(trader) && random.chance(100));
-            let resize = resized.map(|object| trader::resize(object, random));
-            first.into_iter().nth(seq).or(upgraded.map(|object| trader::upgrade(object, trader::MODULE))).or(resize)?
+            club::any(random)
         };
         let last = self.called.last().map(|last| &last.signed.operation);
         let (lifetime_us, left_us) =
@@ -126,7 +172,13 @@ impl Caller {
         let operation = sign(self.key, self.object, seq, call).operation;
         // Traders run out of fuel on request. With less of it, that takes less time.
         let fuel = if traders.contains(&self.object) { 1_000_000 } else { operation.fuel };
-        Some(keys::sign_operation(Operation { lane, fuel, expires_us: now + lifetime_us, ..operation }))
+        Some(keys::sign_operation(Operation {
+            lane,
+            fuel,
+            payer: self.payer,
+            expires_us: now + lifetime_us,
+            ..operation
+        }))
     }
 
     /// Makes a new call if few are open, and repeats those. Answers operations by their indices, each with a replica that is to take it.
@@ -147,14 +199,32 @@ impl Caller {
         open.chain(replayed).map(|seq| (NodeId { shard: self.shard, replica: gateway }, seq)).collect()
     }
 
-    /// An answer has come. If it is the first to name a new object, returns a caller for that.
-    pub fn hear(&mut self, seq: usize, answer: &Result<Done, Unordered>) -> Option<Caller> {
+    /// An answer has come. If it is the first to name a new object, returns that, and whether it is a club.
+    pub fn hear(&mut self, seq: usize, answer: &Result<Done, Unordered>) -> Option<(Address, bool)> {
         let called = &mut self.called[seq];
         let creates = called.signed.operation.method == RegistryMethod::Create as u32;
         let is_new = creates && !called.is_answered && self.object == registry_of(self.shard);
         // Only a hasty caller's operations can end without having run.
         called.is_answered |= matches!(answer, Ok(_) | Err(Unordered::Forgotten | Unordered::NeverRan));
         let address = answer.as_ref().ok().filter(|_| is_new)?.outcome.as_ref().unwrap();
-        Some(Caller { object: Address(*address.last_chunk()?), called: Vec::new(), ..*self })
+        let is_club = called.signed.operation.arguments.ends_with(&program_hash(&club::MODULE).0);
+        Some((Address(*address.last_chunk()?), is_club))
+    }
+
+    /// The callers of an object that this publisher has created. It is one of them, and with prices there are others, for whom the object pays.
+    #[must_use]
+    pub fn callers_of(&self, object: Address, is_club: bool, has_prices: bool) -> Vec<Caller> {
+        let caller = |key, payer| {
+            let may_go_unpaid = has_prices && payer == Payer::Object;
+            Caller { key, object, payer, may_go_unpaid, called: Vec::new(), ..*self }
+        };
+        let [first, second] = [0, 1].map(|number| key_of(self.shard, number));
+        match (has_prices, is_club) {
+            (false, _) => vec![caller(self.key, Payer::Object)],
+            (true, false) => vec![caller(self.key, Payer::Caller), caller(first, Payer::Object)],
+            (true, true) => {
+                vec![caller(self.key, Payer::Object), caller(first, Payer::Object), caller(second, Payer::Caller)]
+            }
+        }
     }
 }

@@ -7,16 +7,13 @@ use crate::keys;
 use crate::random::Random;
 use crate::shape::{NETWORK, Owner, Shape};
 use crate::watch::Watch;
-use smt_ledger::objects::{funding_memo, registry_of};
+use smt_ledger::objects::registry_of;
 use smt_types::codec::Bounded;
 use smt_types::message::NodeId;
 use smt_types::{Address, Amount, Payment, ReplicaIndex, Seq, SignedPayment};
 
 /// Payments an owner has open at most.
 const OPEN_MAX: usize = 12;
-
-/// Units of storage that a sponsor buys: enough for the trader's program and its objects, and some to move and release.
-const SPONSORED_UNITS: u32 = 40;
 
 /// One owner.
 #[derive(Debug)]
@@ -29,6 +26,8 @@ pub struct Client {
     pub dishonest: bool,
     /// Signs any payments at all, until the faults end.
     pub is_wild: bool,
+    /// Pays only the registry.
+    pub is_patron: bool,
     /// Objects that it pays too.
     pub traders: Vec<Address>,
 }
@@ -42,12 +41,25 @@ pub fn clients(shape: &Shape, faults: &Faults, random: &mut Random) -> Vec<Clien
     let client = |owner: &Owner| {
         let dishonest = faults.double_spend && random.chance(250);
         let is_wild = faults.small.is_some() && random.chance(300);
-        Client { owner: *owner, signed: Vec::new(), dishonest, is_wild, traders: Vec::new() }
+        Client { owner: *owner, signed: Vec::new(), dishonest, is_wild, is_patron: false, traders: Vec::new() }
     };
     shape.owners.iter().map(client).collect()
 }
 
+/// A payment to the registry of its payer's shard.
+#[must_use]
+pub fn purchase(owner: &Owner, seq: u64, memo: String, amount: u64) -> SignedPayment {
+    let payment = Payment::new(NETWORK, owner.key, Seq(seq), registry_of(owner.shard), Amount(amount));
+    keys::sign_payment(Payment { memo: Bounded::truncated(memo.into_bytes()), ..payment })
+}
+
 impl Client {
+    /// One that buys storage and gas for others.
+    #[must_use]
+    pub fn patron(owner: Owner) -> Client {
+        Client { owner, signed: Vec::new(), dishonest: false, is_wild: false, is_patron: true, traders: Vec::new() }
+    }
+
     fn gateway(&self, shape: &Shape, random: &mut Random) -> NodeId {
         NodeId { shard: self.owner.shard, replica: ReplicaIndex(random.index(shape.replicas) as u8) }
     }
@@ -81,20 +93,11 @@ impl Client {
         }
     }
 
-    /// Signs the payment that buys storage for a key of its shard. It pays too much, so that the registry gives change.
-    pub fn sponsor(&mut self, holder: &Address, watch: &mut Watch) {
-        let payment = keys::sign_payment(Payment {
-            network: NETWORK,
-            payer: self.owner.key,
-            seq: Seq(self.signed.len() as u64),
-            payee: registry_of(self.owner.shard),
-            amount: Amount(2 * u64::from(SPONSORED_UNITS)),
-            memo: Bounded::truncated(funding_memo(holder, Some(SPONSORED_UNITS)).into_bytes()),
-            nonce: 0,
-        });
+    /// Signs a payment to the registry of its shard.
+    pub fn buy(&mut self, memo: String, amount: u64, watch: &mut Watch) {
+        let payment = purchase(&self.owner, self.signed.len() as u64, memo, amount);
         watch.signed(&payment);
         self.signed.push(payment);
-        self.is_wild = false;
     }
 
     /// Signs up to three runs of payments that begin near its next seq, each for another gateway, and each with any amounts.

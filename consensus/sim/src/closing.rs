@@ -1,4 +1,4 @@
-//! A change of committee or rules under every schedule with one trouble or two: bounded model checking of the real replicas.
+//! A change of committee, rules or budgets under every schedule with one trouble or two: bounded model checking of the real replicas.
 //!
 //! **A scene** is a network whose first shard is about to announce a change. Owners pay meanwhile, one of them twice at one slot, and a caller
 //! calls an object. Time goes in *hops*: all messages on their way arrive, and two milliseconds pass. **A schedule** names a [`Trouble`] for some
@@ -13,7 +13,7 @@ use crate::shape::{Shape, shape};
 use crate::watch::{Broken, Check, Watch};
 use smt_consensus::replica::Voting;
 use smt_ledger::objects::built_in;
-use smt_types::{Epoch, Reconfiguration, Rules, ShardAddress, SignedOperation, SignedPayment};
+use smt_types::{Budgets, Epoch, Reconfiguration, Rules, ShardAddress, SignedOperation, SignedPayment};
 use std::sync::Arc;
 
 /// Time of a hop.
@@ -101,7 +101,7 @@ impl Trial {
         self.lab.broken.clone().map_or(Ok(()), Err)
     }
 
-    /// All messages arrive, and clients repeat what is open, until `changes` changes of seats or rules have been made and all is done.
+    /// All messages arrive, and clients repeat what is open, until `changes` changes of any kind have been made and all is done.
     ///
     /// # Errors
     /// The first broken invariant, or what has not come to its end.
@@ -136,7 +136,7 @@ impl Trial {
         let unpaid = self.unpaid().pop();
         let Lab { places, watch, .. } = &mut self.lab;
         let watch = watch.as_mut()?;
-        let made = watch.seats.replaced() + watch.seats.upgrades;
+        let made = watch.seats.replaced() + watch.seats.upgrades + watch.seats.resized;
         if made != changes {
             return Some(format!("{made} of {changes} changes are made"));
         }
@@ -178,6 +178,8 @@ enum Change {
     Moved(usize),
     /// The rules of genesis give way to the next ones.
     Rules,
+    /// The budgets fall to the lowest that are allowed. A replica that ran one entry by the wrong ones would get another state.
+    Budgets,
 }
 
 /// A network, and what changes in its first shard. Replica 0 is the sequencer; replicas 1 and 2 propose the two cuts.
@@ -193,7 +195,7 @@ pub struct Scene {
 }
 
 /// All scenes. In those of nine, each replica that runs is needed.
-pub const SCENES: [Scene; 8] = [
+pub const SCENES: [Scene; 9] = [
     Scene { name: "wiped", level: 0, replicas: 3, dead: 0, change: Change::Wiped(2) },
     Scene { name: "sequencer", level: 0, replicas: 3, dead: 0, change: Change::Wiped(0) },
     Scene { name: "rotated", level: 0, replicas: 3, dead: 0, change: Change::Rotated(0) },
@@ -202,6 +204,7 @@ pub const SCENES: [Scene; 8] = [
     Scene { name: "nine-wiped", level: 0, replicas: 9, dead: 1, change: Change::Wiped(2) },
     Scene { name: "nine-rotated", level: 0, replicas: 9, dead: 2, change: Change::Rotated(0) },
     Scene { name: "drill", level: 0, replicas: 3, dead: 0, change: Change::Rules },
+    Scene { name: "budgets", level: 0, replicas: 3, dead: 0, change: Change::Budgets },
 ];
 
 /// What goes wrong in a hop. Messages are counted in the order in which they arrive.
@@ -253,6 +256,9 @@ impl Scene {
             Change::Wiped(old) | Change::Moved(old) => lab.newcomer(old).1,
             Change::Rotated(node) => lab.rotate(node, 1_000),
             Change::Rules => Reconfiguration::Rules(Rules::DRILL),
+            Change::Budgets => {
+                Reconfiguration::Budgets(Budgets { number: 1, fuel_per_second: 1_000_000, bytes_per_second: 64 << 10 })
+            }
         };
         let last = lab.shape.shards.len() * self.replicas - 1;
         let (here, there) = (lab.owner(0, 9), lab.owner(last, 8));

@@ -103,8 +103,10 @@ pub struct Faults {
     pub call_every: u64,
     /// Whether each shard gets objects that hold money, call each other and act by themselves.
     pub traders: bool,
-    /// Whether payments cost a fee, and storage a deposit: with seeds 1, 5, 9 and so on.
+    /// Whether payments cost a fee, storage a deposit, and work gas: with seeds 1, 5, 9 and so on.
     pub prices: bool,
+    /// Whether the operators change the budgets twice: with seeds 9, 27, 45 and so on.
+    pub resizes: bool,
     /// Whether the budget is tiny, and a stranger uses all of the first shard's.
     pub hostile: bool,
     /// Accounts and payments of a cut that a replica hashes at a time.

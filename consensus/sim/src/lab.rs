@@ -278,7 +278,11 @@ impl Lab {
     /// The executor of a replica runs its oldest job. Returns whether it had one.
     pub fn run_job(&mut self, node: usize) -> bool {
         let Some(job) = self.places[node].jobs.pop_front() else { return false };
-        self.take(node, Input::Ran(job.run()));
+        let results = job.run();
+        if let (Some(watch), Some(replica), None) = (&mut self.watch, &self.places[node].replica, &self.broken) {
+            self.broken = watch.gas.runs(replica.ledger(), &results).err();
+        }
+        self.take(node, Input::Ran(results));
         true
     }
 

@@ -9,7 +9,7 @@ use crate::random::Random;
 use smt_types::batch::{self, Batch};
 use smt_types::clock::{MAX_DRIFT_US, MAX_TIME_US};
 use smt_types::codec::Bounded;
-use smt_types::log::{LogVote, SignedEntryHeader};
+use smt_types::log::{Entry, Item, LogVote, SignedEntryHeader};
 use smt_types::message::{MAX_MESSAGE_BYTES, Message, VoteRefusal};
 use smt_types::report::{BatchBits, Report};
 use smt_types::vote::Certificate;
@@ -282,6 +282,17 @@ impl Liar {
             self.spoil(&mut report.lamport, &mut report.dense, now, random);
         }
         Some((random.pick(&[0, 0, 550_000]), Rc::new(self.sign(Message::Report(Box::new(report))))))
+    }
+
+    /// The same message with further items in its entry.
+    #[must_use]
+    pub fn list(&self, mut message: Message, more: Vec<Item>) -> Message {
+        if let Message::Entry(entry, _) = &mut message {
+            entry.items = Bounded::truncated([entry.items.to_vec(), more].concat());
+            (entry.signed.header.root, entry.signed.header.count) =
+                (Entry::root(&entry.items), entry.items.len() as u16);
+        }
+        self.sign(message)
     }
 
     /// Signs what is the liar's own in a message anew.

@@ -39,6 +39,7 @@
 pub mod callers;
 pub mod clients;
 pub mod closing;
+pub mod club;
 pub mod describe;
 pub mod faults;
 pub mod forge;

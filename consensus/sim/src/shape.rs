@@ -19,6 +19,9 @@ pub const START: u64 = 400;
 /// The same on a network with prices, where the fees of a run take about half.
 pub const PRICED_START: u64 = 700;
 
+/// What each patron starts with. It buys a million million gas.
+pub const PATRON_START: u64 = 1_000_000;
+
 /// The limits of a network with prices. The first owner of each shard collects its fees, so that account pays and is paid too.
 pub const PRICED: Limits = Limits {
     prices: Some(Prices { fee: Amount(2), unit_price: Amount(1), units_max: 1 << 15 }),
@@ -51,6 +54,8 @@ pub struct Shape {
     pub genesis: Genesis,
     /// Owners of all shards.
     pub owners: Vec<Owner>,
+    /// With prices, one rich owner in each shard, who buys storage and gas for others. Nobody pays these.
+    pub patrons: Vec<Owner>,
 }
 
 /// The shape with 3^`level` shards of `replicas` replicas. Built once: genesis costs a millisecond a shard.
@@ -88,6 +93,12 @@ fn build(level: u8, replicas: usize, limits: Limits) -> Shape {
     let first_owner = |shard| owners.iter().find(|owner| owner.shard == shard).map(|owner| owner.address);
     let fee_accounts = shards.iter().filter_map(|shard| limits.prices.and(first_owner(*shard))).collect();
     let mut accounts: Vec<(Address, Amount)> = owners.iter().map(|owner| (owner.address, Amount(start))).collect();
+    let patron = |shard: &ShardAddress| {
+        let key = (0..).map(|number| keys::public_key(9, number)).find(|key| shard.contains(&key.address()))?;
+        limits.prices.map(|_| Owner { key, address: key.address(), shard: *shard })
+    };
+    let patrons: Vec<Owner> = shards.iter().filter_map(patron).collect();
+    accounts.extend(patrons.iter().map(|patron| (patron.address, Amount(PATRON_START))));
     accounts.sort_unstable();
     let keys_of =
         |shard: usize| (0..replicas).map(|r| keys::replica_keys((shard * replicas + r) as u64)).collect::<Vec<_>>();
@@ -123,5 +134,5 @@ fn build(level: u8, replicas: usize, limits: Limits) -> Shape {
         genesis_headers: state.headers,
         genesis_tree: state.tree,
     };
-    Shape { level, replicas, shards, network: Arc::new(network), genesis, owners }
+    Shape { level, replicas, shards, network: Arc::new(network), genesis, owners, patrons }
 }

@@ -53,6 +53,28 @@ pub fn resize(object: &Address, random: &mut Random) -> Call {
     (method as u32, vec![bytes(&object.0), random.between(1, 5).into()])
 }
 
+/// A call of the registry that sets an object's rates.
+#[must_use]
+pub fn set_rates(object: &Address, member: u64, guests: u64) -> Call {
+    (RegistryMethod::SetRates as u32, vec![bytes(&object.0), member.into(), guests.into()])
+}
+
+/// A call of the registry that moves gas from the caller to a key or an object.
+#[must_use]
+pub fn give_gas(holder: &Address, gas: u64) -> Call {
+    (RegistryMethod::GiveGas as u32, vec![bytes(&holder.0), gas.into()])
+}
+
+/// A call of the registry that sets an object's rates, gives it gas, or releases its gas.
+pub fn manage_gas(object: &Address, random: &mut Random) -> Call {
+    const RATES: [u64; 5] = [0, 1_000_000, 2_000_000, 4_000_000, 4_000_000];
+    match random.below(6) {
+        0 => (RegistryMethod::ReleaseGas as u32, vec![bytes(&object.0)]),
+        1 | 2 => give_gas(object, random.pick(&[1, 150_000_000])),
+        _ => set_rates(object, random.pick(&RATES), random.pick(&RATES)),
+    }
+}
+
 /// Schedules `count` calls.
 #[must_use]
 pub fn plan(time_us: u64, count: u64, how: u8) -> Call {

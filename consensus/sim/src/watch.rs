@@ -11,7 +11,8 @@
 //! | [`objects`] | 18: payments and messages reach programs once and in order |
 //! | [`seats`] | 19 to 21: what a closing cut holds, who signs before and after it, and that a global cut shows it |
 //! | [`rogue`] | 30: whatever another shard signs, a shard holds no more than all money |
-//! | [`budget`] | 26: objects use no more fuel and bytes than genesis allows |
+//! | [`budget`] | 26: objects use no more fuel and bytes than their shard's budgets allow |
+//! | [`gas`] | 31 to 34: money backs all gas, work is paid for by its payer alone, and a sponsor loses at most its rates |
 //! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order, 27 storage is paid for |
 //!
 //! 22 to 24, 28 and 29 need the true time or the limits of a run, and are checked in [`crate::world`].
@@ -21,6 +22,7 @@
 pub mod budget;
 pub mod cuts;
 pub mod finals;
+pub mod gas;
 pub mod model;
 pub mod objects;
 pub mod order;
@@ -137,6 +139,8 @@ pub struct Watch {
     pub ordered: order::Ordered,
     /// What objects have used.
     pub budgets: budget::Budgets,
+    /// Who has paid for it.
+    pub gas: gas::Metering,
     /// What committees have done.
     pub seats: seats::Seats,
     /// Byzantine replicas: nothing is expected of them, and there may be evidence against them.
@@ -169,7 +173,8 @@ impl Watch {
             applied: finals::Finals::default(),
             listings: unlock::Listings::default(),
             ordered: order::Ordered::default(),
-            budgets: budget::Budgets::default(),
+            budgets: budget::Budgets::new(&shape),
+            gas: gas::Metering::new(&shape),
             seats: seats::Seats::default(),
             liars: BTreeSet::new(),
             rogue: None,

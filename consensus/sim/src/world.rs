@@ -33,6 +33,7 @@ mod calls;
 mod corrupt;
 mod drain;
 mod executor;
+mod gas;
 mod hostile;
 mod lasting;
 mod looking;
@@ -68,6 +69,7 @@ enum Event {
     Leap { shard: ShardAddress },
     Replace,
     Upgrade,
+    Resize { number: u32 },
     Approve { node: usize },
     Follow { node: usize },
     Crash,
@@ -269,6 +271,7 @@ pub struct World {
     callers: Vec<Caller>,
     /// Objects that callers have created.
     traders: Vec<Address>,
+    clubs: Vec<Address>,
     /// What each token stands for, from 1.
     tokens: Vec<calls::Call>,
     /// The largest ordinal that each shard has answered.
@@ -308,7 +311,7 @@ impl World {
         if lying_sequencer {
             faults.call_every = 300_000;
         }
-        faults.prices = seed % 4 == 1;
+        (faults.prices, faults.resizes) = (seed % 4 == 1, seed % 18 == 9);
         let limits = if faults.prices { PRICED } else { smt_types::Limits::DEVELOPMENT };
         // So few that ordinary traffic makes cuts return payments and messages.
         let limits = if faults.traders && seed.is_multiple_of(2) {
@@ -362,6 +365,7 @@ impl World {
             calling: Random::new(seed.rotate_left(32)),
             callers,
             traders: Vec::new(),
+            clubs: Vec::new(),
             tokens: Vec::new(),
             heard: BTreeMap::new(),
             operators: seats::Operators::draw(seed, seats),
@@ -379,7 +383,7 @@ impl World {
     }
 
     fn prepare(&mut self) {
-        self.sponsor_publishers();
+        self.add_patrons();
         self.watch.clocks_stray = self.faults.wrong_clock + self.faults.leap > 0 || self.faults.liars > 0;
         for node in 0..self.nodes.len() {
             let delay = self.random.below(100_000);
@@ -492,6 +496,7 @@ impl World {
                 Event::Leap { shard } => self.leap(shard),
                 Event::Replace => self.replace(),
                 Event::Upgrade => self.upgrade(),
+                Event::Resize { number } => self.resize(number),
                 Event::Approve { node } => self.approve(node)?,
                 Event::Follow { node } => self.follow(node),
                 Event::Crash => self.crashes(),

@@ -7,13 +7,14 @@ mod bundle;
 pub use bundle::{ChainPart, CreditBundle, MAX_BUNDLE_CREDITS};
 
 use crate::codec::Bounded;
+use crate::gas::{DECLARED_GAS, FEE_GAS, MESSAGE_GAS};
 use crate::hash::{self, Digest, Domain};
 use crate::payment::{MAX_CALL_BYTES, MAX_SENT_BYTES, Memo, is_memo_for, read_call};
 use crate::{Address, Amount, Epoch, PaymentId, Seq};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// Longest credit, in bytes.
-pub const MAX_CREDIT_BYTES: usize = 32 + 8 + 32 + 32 + 8 + 1 + 4 + MAX_CALL_BYTES;
+pub const MAX_CREDIT_BYTES: usize = 32 + 8 + 32 + 32 + 8 + 1 + 8 + 4 + MAX_CALL_BYTES;
 
 /// Most bytes of the text of a failure. Its kind has at most a quarter of that.
 pub const MAX_FAILURE_BYTES: usize = 512;
@@ -28,6 +29,8 @@ pub enum Content {
     /// The reply to a message that has had no effect, with a word for programs and a text for people, in UTF-8. It carries the whole amount
     /// back. Tag 2.
     Refusal(Bounded<u8, { MAX_FAILURE_BYTES / 4 }>, Bounded<u8, MAX_FAILURE_BYTES>),
+    /// A call without money whose sender has declared its gas, and paid that as postage. The history never has one. Tag 3.
+    Declared(u64, Memo),
 }
 
 impl Content {
@@ -73,7 +76,7 @@ impl Credit {
     /// Its memo; `None` for a reply.
     #[must_use]
     pub fn memo(&self) -> Option<&[u8]> {
-        if let Content::Memo(memo) = &self.content { Some(memo) } else { None }
+        if let Content::Memo(memo) | Content::Declared(_, memo) = &self.content { Some(memo) } else { None }
     }
 
     /// The method that it calls, and the arguments.
@@ -87,7 +90,7 @@ impl Credit {
     pub fn outcome(&self) -> Option<Result<&[u8], (String, String)>> {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         match &self.content {
-            Content::Memo(_) => None,
+            Content::Memo(_) | Content::Declared(..) => None,
             Content::Answer(answer) => Some(Ok(answer)),
             Content::Refusal(kind, why) => Some(Err((text(kind), text(why)))),
         }
@@ -123,12 +126,24 @@ impl Credit {
         if self.has_money() && !self.is_reply() { fee } else { Amount::ZERO }
     }
 
+    /// The gas that has been paid for the run of this message, by its fee or as postage. It also bounds the run's fuel, on all networks.
+    #[must_use]
+    pub fn gas(&self) -> u64 {
+        match self.content {
+            Content::Declared(gas, _) => gas,
+            _ if self.has_money() => FEE_GAS,
+            _ => MESSAGE_GAS,
+        }
+    }
+
     /// Whether an honest shard could have sent it to another one.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {
         match self.memo() {
-            Some(memo) if self.has_money() => is_memo_for(&self.payee, memo),
-            Some(_) => self.payer.is_object() && self.call().is_some(),
+            Some(memo) if self.has_money() => {
+                matches!(self.content, Content::Memo(_)) && is_memo_for(&self.payee, memo)
+            }
+            Some(_) => self.payer.is_object() && self.call().is_some() && DECLARED_GAS.contains(&self.gas()),
             None => self.payer.is_object() && self.travels(),
         }
     }

@@ -19,7 +19,7 @@ pub const UNIT_BYTES: u64 = 64 << 10;
 /// The bounds of each shard of a network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Limits {
-    /// Fuel that all objects of a shard use together in a second of the log's time.
+    /// Fuel that all objects of a shard use together in a second of the log's time, until its operators choose other [`Budgets`].
     pub fuel_per_second: u64,
     /// Bytes that their entries store in such a second.
     pub bytes_per_second: u64,
@@ -32,12 +32,23 @@ pub struct Limits {
 /// What a public network charges.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Prices {
-    /// The fee of each payment.
+    /// The fee of each payment. It is also the price of [`FEE_GAS`](crate::gas::FEE_GAS).
     pub fee: Amount,
     /// The deposit for a unit of storage in an empty shard. It doubles with each sixteenth of `units_max` that is in use.
     pub unit_price: Amount,
     /// Units of storage that a shard has, [`UNIT_BYTES`] each.
     pub units_max: u32,
+}
+
+/// The rates of a shard's two buckets. A quorum of its operators can change them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub struct Budgets {
+    /// How often they have been changed; 0 for those of the genesis. A change must have the next number, so it is made only once.
+    pub number: u32,
+    /// See [`Limits::fuel_per_second`].
+    pub fuel_per_second: u64,
+    /// See [`Limits::bytes_per_second`].
+    pub bytes_per_second: u64,
 }
 
 /// A limit or price that no network can work with.
@@ -50,6 +61,28 @@ pub struct OutOfRange {
     pub got: u64,
     /// What it may be.
     pub allowed: RangeInclusive<u64>,
+}
+
+fn within(name: &'static str, got: u64, allowed: RangeInclusive<u64>) -> Result<(), OutOfRange> {
+    if allowed.contains(&got) { Ok(()) } else { Err(OutOfRange { name, got, allowed }) }
+}
+
+impl Budgets {
+    /// Checks that a shard can work with them.
+    ///
+    /// # Errors
+    /// The first rate that is out of its range.
+    pub fn check(&self) -> Result<(), OutOfRange> {
+        // A call may overdraw the buckets, so even the lowest rates run every call. The shard then pauses until they have recovered.
+        within("the fuel per second", self.fuel_per_second, 1_000_000..=100_000_000_000)?;
+        within("the number of bytes per second", self.bytes_per_second, 64 << 10..=1 << 30)
+    }
+
+    /// Whether they can replace the budgets that a shard has.
+    #[must_use]
+    pub fn follow(&self, old: &Budgets) -> bool {
+        old.number.checked_add(1) == Some(self.number) && self.check().is_ok()
+    }
 }
 
 impl Prices {
@@ -75,6 +108,12 @@ impl Limits {
     pub const DEVELOPMENT: Limits =
         Limits { fuel_per_second: 500_000_000, bytes_per_second: 20 << 20, prices: None, ..Limits::PUBLIC };
 
+    /// The budgets with which each shard begins.
+    #[must_use]
+    pub fn budgets(&self) -> Budgets {
+        Budgets { number: 0, fuel_per_second: self.fuel_per_second, bytes_per_second: self.bytes_per_second }
+    }
+
     /// The fee of each payment; 0 without prices.
     #[must_use]
     pub fn fee(&self) -> Amount {
@@ -86,12 +125,7 @@ impl Limits {
     /// # Errors
     /// The first value that is out of its range.
     pub fn check(&self, supply: Amount) -> Result<(), OutOfRange> {
-        let within = |name, got, allowed: RangeInclusive<u64>| {
-            if allowed.contains(&got) { Ok(()) } else { Err(OutOfRange { name, got, allowed }) }
-        };
-        // A call may overdraw the buckets, so even the lowest rates run every call. The shard then pauses until they have recovered.
-        within("the fuel per second", self.fuel_per_second, 1_000_000..=100_000_000_000)?;
-        within("the number of bytes per second", self.bytes_per_second, 64 << 10..=1 << 30)?;
+        self.budgets().check()?;
         within("the number of waiting arrivals", self.arrivals_max.into(), 1..=MAX_ARRIVALS.into())?;
         let Some(Prices { fee, unit_price, units_max }) = self.prices else { return Ok(()) };
         // Without a fee accounts have no bound, and with the whole supply as fee nobody can pay.

@@ -1,7 +1,7 @@
 //! Operations on shared objects, and what comes of them.
 //!
 //! Byte layout of an operation (all integers little endian): network u32 · object 32 B · caller's key 32 B · lane u64 · seq u64 · expiry u64 ·
-//! fuel u64 · method u32 · length of the arguments u32 and that many bytes (≤ 65,536). Its id is the hash of these bytes in
+//! fuel u64 · payer u8 · method u32 · length of the arguments u32 and that many bytes (≤ 65,536). Its id is the hash of these bytes in
 //! [`Domain::Operation`]; the caller signs the 32 bytes of the id with ed25519. A signed operation is the operation followed by the 64-byte
 //! signature.
 
@@ -9,7 +9,7 @@ use crate::codec::Bounded;
 use crate::credit::Credit;
 pub use crate::credit::MAX_FAILURE_BYTES;
 use crate::hash::{self, Digest, Domain};
-use crate::{Address, NetworkId, PublicKey, Seq, Signature};
+use crate::{Address, NetworkId, Payer, PublicKey, Seq, Signature};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::fmt;
 
@@ -17,7 +17,7 @@ use std::fmt;
 pub const MAX_ARGUMENT_BYTES: usize = 64 << 10;
 
 /// Longest signed operation, in bytes.
-pub const MAX_OPERATION_BYTES: usize = 4 + 32 + 32 + 4 * 8 + 4 + 4 + MAX_ARGUMENT_BYTES + 64;
+pub const MAX_OPERATION_BYTES: usize = 4 + 32 + 32 + 4 * 8 + 1 + 4 + 4 + MAX_ARGUMENT_BYTES + 64;
 
 /// An operation runs at most so long before it expires, microseconds. That bounds how long a shard remembers its lane.
 pub const LIFETIME_US: u64 = 600_000_000;
@@ -53,6 +53,16 @@ pub struct LaneId {
     pub caller: [u8; 32],
     /// The number that the caller has drawn.
     pub lane: u64,
+    /// Who pays for its operations.
+    pub payer: Payer,
+}
+
+impl LaneId {
+    /// The address of the caller.
+    #[must_use]
+    pub fn caller_address(&self) -> Address {
+        Address(hash::hash(Domain::Address, &self.caller).0)
+    }
 }
 
 /// What a caller signs: call `method` of `object` as operation number `seq` of my `lane`, unless it has expired.
@@ -72,6 +82,8 @@ pub struct Operation {
     pub expires_us: u64,
     /// Most fuel that it may use.
     pub fuel: u64,
+    /// Whose gas pays for it. A network without prices charges nobody. Operations with different payers are in different lanes.
+    pub payer: Payer,
     /// The method's id.
     pub method: u32,
     /// The arguments, as the object's program reads them.
@@ -88,7 +100,7 @@ impl Operation {
     /// Its lane.
     #[must_use]
     pub fn lane_id(&self) -> LaneId {
-        LaneId { object: self.object, caller: *self.caller.as_bytes(), lane: self.lane }
+        LaneId { object: self.object, caller: *self.caller.as_bytes(), lane: self.lane, payer: self.payer }
     }
 
     /// Whether it may run at this time of the log: before it expires, and at most [`LIFETIME_US`] before.
@@ -179,6 +191,8 @@ pub struct Notes {
     pub sent: Vec<Credit>,
     /// What was called, if it came from the object's queue.
     pub due: Option<DueCall>,
+    /// The gas that it has cost, with its postage and whatever was prepaid. 0 on a network without prices.
+    pub gas: u64,
 }
 
 /// A call within an operation that has succeeded.

@@ -37,10 +37,18 @@ pub enum RegistryMethod {
     Release = 8,
     /// `remove(object)`: deletes an object in steps. Its units then go to the caller's quota.
     Remove = 9,
-    /// `remove_program(program)`: deletes the caller's parts of a program, and the program if the caller has published it.
+    /// `remove_program(program)`: deletes the caller's parts of a program, and the program if the caller has published it. If objects of
+    /// others run it, it stays at their cost.
     RemoveProgram = 10,
-    /// `hand_over(object, owner)`: gives an object to another key, or to an object of its family.
+    /// `hand_over(object, owner)`: gives an object to another key, or to an object of its family. From then on the object's own quota
+    /// pays for its program.
     HandOver = 12,
+    /// `give_gas(holder, gas)`: moves gas from the caller's balance to that of a key or an object.
+    GiveGas = 13,
+    /// `release_gas(holder)`: gives up all gas of the caller or of the caller's object. Answers the amount that is paid for it.
+    ReleaseGas = 14,
+    /// `set_rates(object, member, guests)`: sets how much gas a second the caller's object spends on each member and on all guests.
+    SetRates = 15,
 }
 
 /// The hash that names a program.

@@ -1,4 +1,4 @@
-//! Changes of a shard's committee and rules, and the records by which anybody can follow them from genesis on.
+//! Changes of a shard's committee, rules and budgets, and the records by which anybody can follow them from genesis on.
 //!
 //! A *seat* is an index of a committee. Its keys can be replaced; the number of seats stays.
 
@@ -6,7 +6,7 @@ use crate::codec::Bounded;
 use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
 use crate::header::{HeaderError, HeaderSignature};
 use crate::signer::Checker;
-use crate::{Epoch, PublicKey, ReplicaIndex, ReplicaKeys, Rules, SnapshotHeader};
+use crate::{Budgets, Epoch, PublicKey, ReplicaIndex, ReplicaKeys, Rules, SnapshotHeader};
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::sync::Arc;
 
@@ -37,6 +37,8 @@ pub enum Reconfiguration {
     Seat(Box<SeatChange>),
     /// The rules of the ledger. Their number only rises.
     Rules(Rules),
+    /// The budgets for objects.
+    Budgets(Budgets),
 }
 
 impl Reconfiguration {
@@ -45,7 +47,7 @@ impl Reconfiguration {
     pub fn seat(&self) -> Option<ReplicaIndex> {
         match self {
             Reconfiguration::Seat(change) => Some(change.seat),
-            Reconfiguration::Rules(_) => None,
+            Reconfiguration::Rules(_) | Reconfiguration::Budgets(_) => None,
         }
     }
 

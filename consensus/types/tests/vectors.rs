@@ -238,6 +238,7 @@ fn log_records() {
             (signed.operation.lane, signed.operation.expires_us),
             (0x0102_0304_0506_0708, 1_770_000_120_000_000)
         );
+        assert_eq!(signed.operation.payer, if seq == 1 { Payer::Caller } else { Payer::Object });
         assert_eq!(signed.operation.clone().sign(&caller), signed);
         assert!(data(row, "bytes").len() <= MAX_OPERATION_BYTES);
     }

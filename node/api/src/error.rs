@@ -131,9 +131,12 @@ kinds! {
     Pruned = "pruned", -32001, false;
     /// There is no object at this address.
     UnknownObject = "unknown_object", -32001, false;
-    /// The caller's key has no storage quota in this shard, so the registry lets it only manage objects that it owns. Check that the
-    /// right key signs. `smt-node object fund` buys a quota.
-    NoQuota = "no_quota", -32003, false;
+    /// The operation's payer has too little [gas](../build/gas.md), or the object does not pay for this call. The message says who can change
+    /// that. This endpoint has not accepted the operation, and no seq is used.
+    NoGas = "no_gas", -32003, false;
+    /// The rate at which the object pays for this caller is used up. Send the same bytes again after `retry_after_ms`, or pay with your own
+    /// gas. This endpoint has not accepted the operation, and no seq is used.
+    RateUsedUp = "rate_used_up", -32005, true;
     /// This node does not know the operation: it has not run, or was deleted.
     UnknownOperation = "unknown_operation", -32001, false;
     /// The operation has expired without running, and will never run. That is the endpoint's word, so leave it to the user or the
@@ -149,7 +152,8 @@ kinds! {
     /// The signed operation has more bytes than are allowed.
     OperationTooLong = "operation_too_long", -32000, false;
     /// The object's program has refused the operation. `data.details.refusal` is the program's own code for the reason, or [the ledger's](#refusals). The operation has used its
-    /// seq and changed nothing, as with the next five kinds.
+    /// seq and changed nothing, as with the next five kinds. With `data.details.tried`, a guest's call has failed its [trial](rpc.md#calls-of-guests)
+    /// instead, and has not used its seq.
     Refused = "refused", -32003, false;
     /// The object's program has no such method.
     NoSuchMethod = "no_such_method", -32003, false;

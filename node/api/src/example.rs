@@ -63,6 +63,7 @@ pub fn signed_operation() -> SignedOperation {
         seq: Seq(0),
         expires_us: 1_800_000_120_000_000,
         fuel: 1_000_000,
+        payer: smt_types::Payer::Object,
         method: 1,
         arguments: Bounded::truncated(arguments),
     }

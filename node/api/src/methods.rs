@@ -231,7 +231,7 @@ macro_rules! for_each_method {
                     schema::SubmitOperation => schema::OperationResult,
                     Write, Anyone, 10, None, &[WrongNetwork, BadSignature, WeakKey, OperationTooLong, UnknownObject, SeqUsed, SeqConflict,
                                        SeqTooHigh, ExpiresTooLate, OperationExpired, OutcomeUnknown, Refused, NoSuchMethod, InvalidArguments, OutOfFuel,
-                                       Panicked, Trapped, NoQuota, Expired, ShardUnavailable],
+                                       Panicked, Trapped, NoGas, RateUsedUp, Expired, ShardUnavailable],
                     "Submits a signed operation on a shared object and answers when it has run. All replicas run the same operations in the \
              same order. Sending the same bytes again is always safe: they run at most once. After the operation's expiry the node only \
              looks its outcome up by id, in a confirmed read. It gives the same answer while it keeps that outcome, and `outcome_unknown` later.";
@@ -259,6 +259,11 @@ macro_rules! for_each_method {
                     Read, Anyone, 5, None, &[LoginRequired, BadAddress, WrongPrefix, UnknownObject, Refused, NoSuchMethod, InvalidArguments, OutOfFuel, Panicked, Trapped,
                                      Expired, ShardUnavailable],
                     "Calls a method of a shared object that only reads. It is not recorded in the log, and needs a login only if it asks for its caller.";
+                "smt_simulate", Simulate, simulate, Live(object), Followers, Present,
+                    schema::SimulateQuery => schema::Simulation,
+                    Read, Anyone, 10, None, &[AccessDenied, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
+                    "Tells what a call would answer and cost if it ran now, whether or not anybody can pay for it. It changes nothing. The caller is \
+             the key that has logged in, or else an address that nobody has. A closed network refuses it.";
                 "smt_getObject", GetObject, get_object, Live(object), Followers, Present,
                     schema::ObjectQuery => schema::ObjectInfo,
                     Read, Redacted, 2, None, &[BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
@@ -271,6 +276,10 @@ macro_rules! for_each_method {
                     schema::ByAddress => schema::QuotaInfo,
                     Read, Anyone, 2, None, &[BadAddress, WrongPrefix, ShardUnavailable],
                     "The storage of an object, or of a key in the node's shard: units, use, deposit, and the present price.";
+                "smt_getGas", GetGas, get_gas, Custom, Followers, Present,
+                    schema::ByAddress => schema::GasInfo,
+                    Read, Anyone, 2, None, &[BadAddress, WrongPrefix, ShardUnavailable],
+                    "The gas of an object, or of a key in the node's shard: the balance, and the rates at which an object pays for its callers.";
                 "smt_getObjectState", GetObjectState, get_object_state, Live(object), Followers, Present,
                     schema::ObjectStateQuery => schema::ObjectState,
                     Read, Owner, 20, None, &[LoginRequired, AccessDenied, BadAddress, WrongPrefix, UnknownObject, ShardUnavailable],
@@ -357,7 +366,7 @@ macro_rules! for_each_method {
                 "smt_getSeats", GetSeats, get_seats, Own, Never, Nothing,
                     schema::Empty => schema::Seats,
                     Read, Anyone, 5, None, &[],
-                    "The seats and rules of this node's shard, and who approves which change of them.";
+                    "The seats, rules and budgets of this node's shard, and who approves which change of them.";
                 "smt_getPeers", GetPeers, get_peers, Own, Never, Nothing,
                     schema::Empty => schema::Peers,
                     Read, Anyone, 1, None, &[],

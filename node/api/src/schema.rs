@@ -8,6 +8,7 @@ mod activity;
 mod admin;
 mod bulk;
 mod development;
+mod gas;
 mod global;
 mod kind;
 mod limits;
@@ -25,6 +26,7 @@ pub use activity::{
 pub use admin::{LogFilter, LogFilterSet};
 pub use bulk::{ByIds, Counters, IDS_PER_CALL_MAX, RefusedCount, StagesEvent, StagesText, Transactions};
 pub use development::{DevelopmentAccount, DevelopmentAccounts};
+pub use gas::{GasInfo, Payer, SimulateQuery, Simulation};
 pub use global::{
     GlobalProof, HandOvers, HandOversQuery, Link, LinkQuery, PaymentProof, ProofStatus, StatePartsQuery,
     StatePartsReply, SubmittedProof, TriangleProof, TriangleProofQuery,
@@ -39,7 +41,7 @@ pub use objects::{
     ReadMode, ReadObject, RecordQuery, Refusal, ReplayQuery, Replayed, SCHEDULED_LISTED_MAX, ScheduleError,
     ScheduledCall, ScheduledCalls, Sent, ShardTime, StateEntry, SubmitOperation, Touched,
 };
-pub use seats::{Change, OwnApproval, Seat, SeatCandidate, Seats};
+pub use seats::{BudgetsInfo, Change, OwnApproval, Seat, SeatCandidate, Seats};
 pub use seqs::{PayerReceipts, PayerReceiptsQuery, RECEIPTS_LIMIT_MAX};
 pub use storage::{QUOTA_PROGRAMS_MAX, QuotaInfo};
 

@@ -78,6 +78,9 @@ test("every view is accessible and cuts nothing off", options, async (context) =
   await open(url, async (tab) => {
     await pinGenesis(tab);
     for (const [route, title] of Object.entries(views)) await context.test(`#/${route.slice(0, 20)}`, () => visit(tab, route, title).then(() => audit(tab)));
+    await visit(tab, "operators", "Operators");
+    // Each of the three shards reports its own two budgets.
+    await tab.locator("#budgets .meter").nth(5).waitFor();
   });
 });
 

@@ -56,6 +56,8 @@ describe("the workbench in the explorer", { skip: skipBrowser || skip || skipCom
     await open(`${relay.url.replace("ws", "http")}/#/object/${address}`, async (tab) => {
       await call(tab, "add", { by: "5" });
       await Promise.all([shows(tab, "answer-add", "5"), shows(tab, "getter-total", "5"), shows(tab, "state", "total i325"), shows(tab, "call-add", " fuel")]);
+      // This network has no prices.
+      assert.doesNotMatch(await tab.innerText("main"), /\bgas\b|preview/i);
       relay.cut();
       await call(tab, "add", { by: "2" });
       await shows(tab, "getter-total", "7");

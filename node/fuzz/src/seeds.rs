@@ -439,8 +439,9 @@ retain_epochs = 86400
 batch_calls_max = 7
 "#;
 
-const RPC: [&str; 5] = [
+const RPC: [&str; 6] = [
     r#"{"jsonrpc":"2.0","id":1,"method":"smt_nodeInfo"}"#,
+    r#"{"jsonrpc":"2.0","id":4,"method":"smt_simulate","params":{"object":"smtdev1x","method":3,"arguments":"82616e01","fuel":"1000000"}}"#,
     r#"{"jsonrpc":"2.0","id":"a","method":"smt_getAccountHistory","params":{"address":"smtdev1zwsumhkqpnw07erxnejhrws5dey4wnw8qx4h7q72jtudfhkkl04syqgkvk","limit":5}}"#,
     r#"[{"jsonrpc":"2.0","id":1,"method":"smt_getTransaction","params":{"id":"0707070707070707070707070707070707070707070707070707070707070707"}},{"jsonrpc":"2.0","method":"smt_getGlobalCut","params":{}}]"#,
     r#"{"jsonrpc":"2.0","id":2,"method":"smt_submitTransaction","params":{"payment":"00ff","wait":"final","timeout_ms":5000}}"#,

@@ -1,5 +1,6 @@
 //! Chooses a network's limits and prices, and explains them.
 
+use smt_types::gas::{BYTE_GAS, FEE_GAS};
 use smt_types::limits::UNIT_BYTES;
 use smt_types::report::MAX_REPORT_BATCHES;
 use smt_types::{Amount, Genesis, Limits, Prices};
@@ -180,8 +181,12 @@ pub fn explain(limits: &Limits, supply: Amount) -> String {
     let growth = size(u128::from(daily.checked_div(fee.0).unwrap_or(0)).saturating_mul(ACCOUNT_BYTES.into()));
     let accounts = supply.0.checked_div(fee.0).unwrap_or(0);
     let most = size(u128::from(accounts).saturating_mul(ACCOUNT_BYTES.into()));
+    let full_second = sum([(fuel, 1), (limits.bytes_per_second, BYTE_GAS)]);
+    let full_second = prices.price_of_gas(full_second).unwrap_or(Amount(u64::MAX));
     format!(
-        "{rates}  storage   {units_max} units of {unit} in each shard, {all}. A unit locks {unit_price} base units at first, and twice as much\n            \
+        "{rates}  calls     cost gas: their fuel, and {BYTE_GAS} for each byte. {fee} base units buy {FEE_GAS} gas,\n            \
+         so using all of a shard's fuel and bytes costs {full_second} a second\n  \
+         storage   {units_max} units of {unit} in each shard, {all}. A unit locks {unit_price} base units at first, and twice as much\n            \
          with each sixteenth that is in use. All units of a shard lock {cost}, {reach}\n  \
          payments  cost a fee of {fee}, which goes to the fee account of the payer's shard\n  \
          accounts  take {ACCOUNT_BYTES} bytes for ever, and each has cost a fee. So they grow by at most {growth} a day\n            \
@@ -225,6 +230,7 @@ mod tests {
         assert_eq!(usual.prices.unwrap().cost_of_all(), 100_000 * 2_048 * 65_535);
         let text = explain(&usual, Amount(9_010_000_000_000));
         assert!(text.contains("units of 64 KiB in each shard, 2 GiB") && text.contains("1980 KiB a day"), "{text}");
+        assert!(text.contains("1000 base units buy 2000000 gas") && text.contains("costs 100332 a second"), "{text}");
         let rich = public.limits(Amount(1 << 60), true);
         assert_eq!(rich.prices.unwrap().unit_price, Amount(AFFORDABLE));
         assert!(explain(&rich, Amount(1 << 60)).contains("THE SUPPLY CAN PAY"));

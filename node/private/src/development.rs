@@ -51,7 +51,9 @@ fn list(node: &Node, pool: &Address) -> Result<Address, Failure> {
     })
 }
 
-fn table(node: &Node) -> Address {
+/// The table that lists the pool. On a network with prices, it needs gas for that call.
+#[must_use]
+pub fn table(node: &Node) -> Address {
     built_in(Address::default().shard(node.network.genesis().level))
 }
 

@@ -13,7 +13,7 @@
 //! Invariants:
 //!
 //! - **Only the pool's log decides**, under a head that the pool's committee has signed. An endpoint's answer to a transfer never does.
-//! - **No query depends on the user's notes.** Every wallet fetches the whole log, and a new key signs each call.
+//! - **No query depends on the user's notes.** Every wallet fetches the whole log, and a new key signs each call, which the pool pays for.
 //! - **A payment has at most one transfer that can still run.**
 //!
 //! A network's directory has `pools/{chosen, <proving key>}`, `pools/<pool>/log`, and in `pools` a journal for each account.

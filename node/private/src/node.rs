@@ -7,7 +7,7 @@ use smt_api::wire::HexBytes;
 use smt_base::output::{Exit, Failure, duration, say};
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
-use smt_types::{Address, Bounded, Canonical as _, Epoch, NetworkKind, Operation, Seq, ShardAddress};
+use smt_types::{Address, Bounded, Canonical as _, Epoch, NetworkKind, Operation, Payer, Seq, ShardAddress};
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
 use std::cell::RefCell;
@@ -122,6 +122,7 @@ impl Node {
     }
 
     /// Submits the first call of a key. Its expiry follows from the time of a signed state, because this machine's clock could identify it.
+    /// The object pays, because the purchase of a key's gas would identify the user too.
     pub(crate) fn submit(&self, key: &SecretKey, call: &Call, time_us: u64) -> Result<(), Failure> {
         let operation = Operation {
             network: self.network.id(),
@@ -131,6 +132,7 @@ impl Node {
             seq: Seq(0),
             expires_us: time_us.saturating_add(CALL_US),
             fuel: call.fuel,
+            payer: Payer::Object,
             method: call.method,
             arguments: Bounded::truncated(call.arguments.clone()),
         };

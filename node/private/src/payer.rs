@@ -5,7 +5,8 @@
 //! 3. A transfer is stored before it leaves the process, and sent until the signed log has it, or has another one with one of its notes.
 //! 4. Only then is the payment's next transfer made. There are several if notes have to be merged, or if all are withdrawn.
 //!
-//! An endpoint could claim that a transfer has failed, and submit it later. So a refusal leaves the payment open.
+//! An endpoint could claim that a transfer has failed, and submit it later. So a refusal leaves the payment open, also one for lack of
+//! gas or from a gateway's trial. Each attempt has a new key, so it does not matter whether an earlier one has used its seq.
 
 use crate::choice::{Chosen, PoolKey};
 use crate::journal::{Journal, Payment, Pending, Request, key_mismatch};
@@ -213,12 +214,12 @@ impl<'a> Payer<'a> {
         let left =
             payment.all.get_or_insert(account.balance()).after_paying(payment.paid, payment.fees).unwrap_or_default();
         (account.at_hand() > left)
-            .then(|| left.after_paying(Amount(self.pool.terms.storage_fee), self.pool.fee).unwrap_or_default())
+            .then(|| left.after_paying(self.pool.transfer_fee(), self.pool.fee).unwrap_or_default())
     }
 
     /// The most that a private payee can get. It is at least 1, so that an empty account is refused like any other that has too little.
     fn all(&self, account: &Account) -> Amount {
-        let fee = Amount(self.pool.terms.storage_fee);
+        let fee = self.pool.transfer_fee();
         account.spendable(fee).checked_sub(fee).unwrap_or_default().max(Amount(1))
     }
 
@@ -250,7 +251,7 @@ impl<'a> Payer<'a> {
             }
             if acknowledged.is_none_or(|at| at.elapsed() > patience) {
                 let key = SecretKey::from_seed(*Seed::generate()?.as_bytes());
-                self.node.submit(&key, &call, self.reader.time_us).or_else(unless_spent)?;
+                self.node.submit(&key, &call, self.reader.time_us).or_else(explain)?;
                 acknowledged = Some(Instant::now());
             }
             Err(not_shown("the transfer"))
@@ -262,11 +263,23 @@ fn is_exit(request: &Request) -> bool {
     request.amount.is_none() && !PrivateAddress::has_prefix(&request.payee)
 }
 
-/// After `spent`, the next signed state will show whether this very transfer has spent the notes.
-fn unless_spent(failure: Failure) -> Result<(), Failure> {
-    if !failure.fields.contains_key("refused") {
-        return Err(failure);
-    }
+/// Says what the user can do about a failed submission.
+fn explain(failure: Failure) -> Result<(), Failure> {
+    // These come from admission or from the run. The node's advice to pay with one's own gas would identify the user.
+    let (exit, text) = match failure.kind.as_str() {
+        "no_gas" => (
+            Exit::Failed,
+            "it has too little gas. Anybody can buy it more with `smt-node object fund POOL --gas AMOUNT`",
+        ),
+        "rate_used_up" => (Exit::Unfinished, "its callers have used up its rate of gas for the moment"),
+        _ if failure.fields.contains_key("refused") => return unless_spent(&failure),
+        _ => return Err(failure),
+    };
+    Err(Failure::text(exit, &failure.kind, format!("the node says that the pool cannot pay for the transfer: {text}")))
+}
+
+/// `spent` is no error, because the next signed state will show whether this very transfer has spent the notes.
+fn unless_spent(failure: &Failure) -> Result<(), Failure> {
     let advice = match failure.kind.as_str() {
         "spent" => return Ok(()),
         word if FULL.contains(&word) => "`smt-node wallet unshield --amount all --again` works even in a full pool",

@@ -19,7 +19,7 @@ const PROGRESS: Duration = Duration::from_secs(2);
 /// The pool, if signed state shows that it is sealed, runs this wallet's program, and has the chosen key.
 ///
 /// # Errors
-/// `not_sealed`, `other_program`, `other_key` or `wrong_network`; or the node shows no such state.
+/// `not_sealed`, `other_program`, `other_sponsor`, `other_key` or `wrong_network`; or the node shows no such state.
 pub fn verify(node: &Node, chosen: &Chosen) -> Result<Pool, Failure> {
     let address = chosen.address;
     node.retry(|| check_instance(node, &address))?;
@@ -42,6 +42,12 @@ fn check_instance(node: &Node, pool: &Address) -> Result<(), Failure> {
     let decode = |value: Vec<u8>| <Instance as smt_types::Canonical>::from_bytes(&value, MAX_VALUE_BYTES).ok();
     match node.signed(&registry, &object_key(pool))?.value.and_then(decode) {
         Some(instance) if instance.program != smt_pool::program_hash() => return Err(other_program()),
+        Some(instance) if instance.ancestor.is_some() => {
+            return Err(refused(
+                "other_sponsor",
+                "it uses the gas of the object that has created it, which could burn that gas",
+            ));
+        }
         Some(instance) if instance.is_sealed && instance.upgrade.is_none() => return Ok(()),
         _ => {}
     }

@@ -30,14 +30,15 @@ pub fn pool(node: &Node, chosen: &Chosen) -> Result<Report, Failure> {
         _ => ("ceremony", "the one that you have chosen; as sound as its ceremony"),
     };
     let (program, fee, least) = (smt_pool::program_hash(), pool.terms.storage_fee, pool.least_deposit());
+    let gas_fee = pool.gas_fee();
     let human = format!(
         "pool           {address}\nprogram        {program}, sealed\nkey            {trust}\nshielded       {}\nentries        {}\n\
-         storage fee    {fee}\nleast deposit  {least}",
+         storage fee    {fee}\ngas fee        {gas_fee}\nleast deposit  {least}",
         head.shielded, head.entries
     );
     let json = json!({
         "pool": address, "program": program.to_string(), "key": word, "shielded": head.shielded.to_string(), "entries": head.entries,
-        "storage_fee": fee.to_string(), "least_deposit": least.to_string(),
+        "storage_fee": fee.to_string(), "gas_fee": gas_fee.to_string(), "least_deposit": least.to_string(),
     });
     Ok(Report::new(human, json))
 }
@@ -98,11 +99,13 @@ fn time(since_1970: Duration) -> String {
 }
 
 /// Names the fees before anything is signed or proven.
-pub(crate) fn announce_fees(Pool { terms, fee, .. }: &Pool) {
+pub(crate) fn announce_fees(pool @ Pool { terms, fee, .. }: &Pool) {
     if terms.storage_fee > 0 || *fee > Amount::ZERO {
         say(&format!(
-            "this pool charges {} for each deposit or transfer, and the network {fee} for each payment in or out",
-            terms.storage_fee
+            "this pool charges {} for the storage of each deposit or transfer and {} for the gas of each transfer, and the network \
+            charges {fee} for each payment in or out",
+            terms.storage_fee,
+            pool.gas_fee()
         ));
     }
 }

@@ -5,11 +5,14 @@ use crate::journal::Journal;
 use crate::node::Node;
 use crate::reader::{before_payment, verify};
 use crate::report;
+use smt_api::methods;
+use smt_api::schema::ByAddress;
 use smt_base::output::{Exit, Failure, Report, Reported};
 use smt_client::journal::{Entry, JournalError};
 use smt_client::send::{Patience, Progress, Request};
 use smt_pool::{Pool, SpendingKey};
 use smt_types::crypto::SecretKey;
+use smt_types::gas::Rates;
 use smt_types::{Address, Amount};
 use smt_wallet::secret::{Seed, random};
 use smt_wallet::send::Sender;
@@ -32,7 +35,7 @@ pub struct Deposit {
 /// Makes or continues a deposit, and waits for the pool's verified answer.
 ///
 /// # Errors
-/// `deposit_too_small`, the pool's refusal, and those of [`verify`] and of a public payment.
+/// `deposit_too_small`, `not_sponsored`, the pool's refusal, and those of [`verify`] and of a public payment.
 pub fn shield(node: &Node, chosen: &Chosen, seed: &Seed, deposit: &Deposit) -> Result<Report, Failure> {
     // Otherwise two commands could choose two memos for one idempotency key, or one memo for two deposits.
     let lock = node.retry(|| Journal::try_lock(&node.dir(), seed))?;
@@ -43,7 +46,7 @@ pub fn shield(node: &Node, chosen: &Chosen, seed: &Seed, deposit: &Deposit) -> R
     {
         lock.check_unused(key)?;
     }
-    let pool = verify(node, chosen).map_err(before_payment)?;
+    let pool = verify(node, chosen).and_then(|pool| check_rate(node, pool)).map_err(before_payment)?;
     report::announce_fees(&pool);
     let key = SecretKey::from_seed(*seed.as_bytes());
     let request = deposit.request(node, &pool, seed)?;
@@ -67,6 +70,23 @@ pub fn shield(node: &Node, chosen: &Chosen, seed: &Seed, deposit: &Deposit) -> R
             Err(failure)
         }
     }
+}
+
+/// Refuses a pool that would not pay for the user's withdrawal. This is only the node's word, but a sealed pool's rate can never fall.
+fn check_rate(node: &Node, pool: Pool) -> Result<Pool, Failure> {
+    if pool.fee == Amount::ZERO {
+        return Ok(pool);
+    }
+    let gas = node.remote.call::<methods::GetGas>(&ByAddress { address: node.network.show(&pool.address).into() })?;
+    if gas.guests_rate.0 >= Rates::default().guests {
+        return Ok(pool);
+    }
+    let text = format!(
+        "the node says that the pool spends only {} gas a second on its callers, so money could be stuck in it. Its creator can raise \
+        that with `smt-node object sponsor --guests`",
+        gas.guests_rate.0
+    );
+    Err(Failure::text(Exit::Failed, "not_sponsored", text))
 }
 
 impl Deposit {

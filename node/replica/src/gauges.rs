@@ -6,7 +6,7 @@ use smt_types::Epoch;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// Written by the core's thread, but for the time of programs. Times are microseconds of the process's clock.
+/// Written by the core's thread, but for the time and the gas of programs. Times are microseconds of the process's clock.
 #[derive(Debug)]
 pub struct Gauges {
     /// When the replica started.
@@ -21,6 +21,8 @@ pub struct Gauges {
     cut_us: AtomicU64,
     /// Time that the thread for programs has worked since the start.
     programs_us: AtomicU64,
+    /// Gas that those programs have taken from balances.
+    gas: AtomicU64,
     /// Memory of old versions of the tries, for a cut that is served to other nodes.
     held_bytes: AtomicU64,
     /// The oldest cut that nodes may have fetched here and are catching up from; 0 if there is none.
@@ -44,6 +46,8 @@ pub struct Pulse {
     pub cut_us: u64,
     /// See [`Gauges`].
     pub programs_us: u64,
+    /// See [`Gauges`].
+    pub gas: u64,
     /// See [`Gauges`].
     pub held_bytes: u64,
     /// See [`Gauges`].
@@ -75,6 +79,7 @@ impl Gauges {
             behind: AtomicU64::default(),
             cut_us: AtomicU64::default(),
             programs_us: AtomicU64::default(),
+            gas: AtomicU64::default(),
             held_bytes: AtomicU64::default(),
             needed_from: AtomicU64::default(),
             stages: Default::default(),
@@ -98,7 +103,8 @@ impl Gauges {
     }
 
     /// Called after each job of the thread for programs.
-    pub(crate) fn ran_programs(&self, time: Duration) {
+    pub(crate) fn ran_programs(&self, time: Duration, gas: u64) {
+        self.gas.fetch_add(gas, Ordering::Relaxed);
         self.programs_us.fetch_add(u64::try_from(time.as_micros()).unwrap_or(0), Ordering::Relaxed);
     }
 
@@ -129,6 +135,7 @@ impl Gauges {
             behind: read(&self.behind),
             cut_us: read(&self.cut_us),
             programs_us: read(&self.programs_us),
+            gas: read(&self.gas),
             held_bytes: read(&self.held_bytes),
             needed_from: Some(Epoch(read(&self.needed_from))).filter(|epoch| epoch.0 > 0),
             stages: self.stages.each_ref().map(read),

@@ -42,7 +42,7 @@ pub enum Job {
     Expect(bool),
     /// The fetched state.
     Adopt(Box<Adoption>),
-    /// The changes of seats and rules that this replica's reports name from now on.
+    /// The changes of seats, rules and budgets that this replica's reports name from now on.
     Approve(Vec<smt_types::Reconfiguration>),
     /// Another running node uses this replica's key.
     StepBack(String),

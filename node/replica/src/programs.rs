@@ -41,7 +41,8 @@ impl Programs {
         Programs::spawn(&format!("programs {node}"), move |job: executor::Job| {
             let begin = Instant::now();
             let outcome = catch_unwind(AssertUnwindSafe(|| job.run()));
-            gauges.ran_programs(begin.elapsed());
+            let used = outcome.iter().flat_map(executor::Results::entries).flat_map(|(_, executed)| &executed.used);
+            gauges.ran_programs(begin.elapsed(), used.map(|used| used.gas).fold(0, u64::saturating_add));
             for (entry, executed) in outcome.iter().flat_map(executor::Results::entries) {
                 recent.operations().note(entry, executed, clock::now_us());
             }

@@ -24,10 +24,11 @@ use smt_api::memory::{Memory, Share};
 use smt_base::host::client_networks;
 use smt_base::process::cpu_timed;
 use std::future::poll_fn;
+use std::hash::{BuildHasher as _, Hash, RandomState};
 use std::net::IpAddr;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, LazyLock};
 use std::task::ready;
 use std::time::{Duration, Instant};
 use tokio::time::{Sleep, sleep};
@@ -37,6 +38,18 @@ const UNIT: Duration = Duration::from_micros(50);
 
 /// Shortest pause of a task whose budget is overdrawn. Waking many tasks more often would itself take the time that the pause saves.
 const PAUSE_MIN: Duration = Duration::from_millis(250);
+
+/// A node that forwards calls gets as large a share as so many clients, like an IPv6 site.
+const NODE_CLIENTS: u32 = 4;
+
+/// Stands for a client, for a network around it, or for a node that forwards its calls. Other nodes cannot tell which address it is.
+pub(crate) type Party = u64;
+
+/// The party of a network or a node.
+pub(crate) fn party(who: impl Hash) -> Party {
+    static SECRET: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+    SECRET.hash_one(who)
+}
 
 /// A kind of work that has its own limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -143,6 +156,17 @@ impl Stopwatch {
     }
 }
 
+/// The client of a call that another node has forwarded.
+#[derive(Debug, Default)]
+pub(crate) struct Remote {
+    pub(crate) node: Party,
+    /// That node's pseudonym for the client.
+    pub(crate) client: u64,
+    /// How much the client has under way here, by that node's word.
+    pub(crate) load: u32,
+    pub(crate) spent: Stopwatch,
+}
+
 /// Who pays for some work.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum Payer {
@@ -151,7 +175,7 @@ pub(crate) enum Payer {
     Node,
     Client(Client, Budget),
     /// Another node has forwarded the call. The answer reports the time, and that node charges its client.
-    Peer(Arc<Stopwatch>),
+    Peer(Arc<Remote>),
 }
 
 impl Payer {
@@ -166,12 +190,29 @@ impl Payer {
         client_networks(*ip).next_back().map(|(widest, _)| (widest, *budget))
     }
 
+    /// The client and the groups that it belongs to, the widest last, each with the number of clients' shares that it gets. There are none for
+    /// a client without limits.
+    pub(crate) fn parties(&self) -> Vec<(Party, u32)> {
+        match self {
+            Payer::Client(Client { ip, is_free: false, .. }, _) => {
+                client_networks(*ip).map(|(network, shares)| (party(network), shares)).collect()
+            }
+            Payer::Peer(remote) => vec![(party((remote.node, remote.client)), 1), (remote.node, NODE_CLIENTS)],
+            _ => Vec::new(),
+        }
+    }
+
+    /// The last of those, or 0.
+    pub(crate) fn widest_party(&self) -> Party {
+        self.parties().pop().map_or(0, |(party, _)| party)
+    }
+
     /// Charges CPU time.
     pub(crate) fn spend(&self, time: Duration) {
         match self {
             Payer::Node => {}
             Payer::Client(client, budget) => client.spend(*budget, time),
-            Payer::Peer(stopwatch) => stopwatch.add(time),
+            Payer::Peer(remote) => remote.spent.add(time),
         }
     }
 

@@ -136,6 +136,22 @@ impl Forwarder {
         self.ask_replicas(shard, request, |answer| serde_json::from_slice(&answer.outcome).ok()).await?
     }
 
+    /// The same for a call that one replica may refuse while another accepts it. So a refusal counts only once all that have the call agree.
+    pub(crate) async fn offer<R: DeserializeOwned>(
+        &self,
+        shard: ShardAddress,
+        request: &Request,
+        is_refusal: impl Fn(&RpcError) -> bool,
+    ) -> Result<R, RpcError> {
+        let take = |answer: &Answer| {
+            let outcome: Result<R, RpcError> = serde_json::from_slice(&answer.outcome).ok()?;
+            let is_open =
+                outcome.as_ref().is_err_and(&is_refusal) && request.holders.fetch_sub(1, Ordering::Relaxed) > 1;
+            (!is_open).then_some(outcome)
+        };
+        self.ask_replicas(shard, request, take).await?
+    }
+
     /// Returns the first answer of a replica of `shard` that passes `check`. One replica's error does not end the search.
     pub(crate) async fn forward_checked<M: MethodDef, T>(
         &self,

@@ -1,9 +1,10 @@
-//! The threads that run getters, replays and scans of the log for clients.
+//! The threads that run getters, trials, replays and scans of the log for clients.
 //!
 //! A getter may run for 50 ms and take 128 MiB, so the process has a fixed number of threads for them, with a low priority. Objects
 //! share the threads by the time that their calls have taken (start-time fair queueing). So a cheap getter does not wait for the queue of an
-//! expensive one.
+//! expensive one. Trials take turns by client instead, so that a flood of them does not delay the other callers of its object.
 
+use crate::clients::{Party, Payer};
 use crate::context;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_base::process::{half_of_cores, lower_priority};
@@ -33,12 +34,22 @@ pub(crate) enum Turn {
     Replays,
     /// A history receipt may read a whole epoch.
     Receipts,
+    /// The simulations and guests' trials of a client, or of all clients of a node that forwards them.
+    Trials(Party),
+}
+
+impl Turn {
+    /// The line for the trials of the running request.
+    pub(crate) fn trials() -> Turn {
+        Turn::Trials(context::payer().widest_party())
+    }
 }
 
 /// The calls of one [`Turn`].
 #[derive(Default)]
 struct Line {
-    jobs: VecDeque<Job>,
+    /// In the order of their ranks, and then of their arrival.
+    jobs: VecDeque<(u32, Job)>,
     running: usize,
     /// Its position in virtual time: where it entered, plus the time that its calls have taken.
     served: Duration,
@@ -54,11 +65,11 @@ struct Queue {
 }
 
 impl Queue {
-    /// Adds a call. If too many wait, the newest of the longest line is dropped.
-    fn push(&mut self, turn: Turn, job: Job) {
+    /// Adds a call. If too many wait, the last of the longest line is dropped.
+    fn push(&mut self, turn: Turn, rank: u32, job: Job) {
         let line = self.lines.entry(turn).or_default();
         line.served = line.served.max(self.now);
-        line.jobs.push_back(job);
+        line.jobs.insert(line.jobs.partition_point(|(other, _)| *other <= rank), (rank, job));
         if self.waiting < WAITING_MAX {
             self.waiting = self.waiting.saturating_add(1);
         } else if let Some(longest) = self.lines.values_mut().max_by_key(|line| (line.jobs.len(), line.served)) {
@@ -79,7 +90,7 @@ impl Queue {
         };
         line.running = line.running.saturating_add(1);
         (self.now, self.waiting) = (now.max(line.served), self.waiting.saturating_sub(1));
-        Some((*turn, line.jobs.pop_front()?))
+        Some((*turn, line.jobs.pop_front()?.1))
     }
 
     fn finish(&mut self, turn: &Turn, took: Duration) {
@@ -141,6 +152,8 @@ pub(crate) async fn run<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, RpcError> {
     let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
+    // A node's clients share its line, so those that have little under way go first.
+    let rank = if let (Turn::Trials(_), Payer::Peer(remote)) = (turn, &payer) { remote.load } else { 0 };
     let job = move || {
         if reply.is_closed() {
             return Duration::ZERO;
@@ -149,11 +162,12 @@ pub(crate) async fn run<T: Send + 'static>(
         drop(reply.send(payer.check().map(|()| payer.run(|| catch_unwind(AssertUnwindSafe(work))))));
         began.elapsed()
     };
-    POOL.lock().push(turn, Box::new(job));
+    POOL.lock().push(turn, rank, Box::new(job));
     POOL.has_work.notify_one();
     let Ok(result) = answer.await else {
-        let text =
-            format!("{WAITING_MAX} reads wait at this node, most of them for this object: try again in a moment");
+        let text = format!(
+            "{WAITING_MAX} reads wait at this node, most of them for this object or client: try again in a moment"
+        );
         return Err(RpcError::new(ErrorKind::Overloaded, text).with("max", WAITING_MAX));
     };
     Ok(result?.unwrap_or_else(|panic| resume_unwind(panic)))
@@ -167,7 +181,7 @@ pub(crate) fn waiting() -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::clients::{Payer, Stopwatch};
+    use crate::clients::Remote;
     use std::collections::BTreeSet;
 
     const HONEST: Turn = Turn::Getters(Address([255; 32]));
@@ -186,17 +200,26 @@ mod tests {
     #[test]
     fn cheap_getter_passes_the_queues_of_expensive_ones() {
         let mut queue = Queue::default();
-        (0..1_000).for_each(|number| queue.push(Turn::Getters(Address([number as u8 % 10; 32])), taking(5_000)));
-        (0..40).for_each(|_| queue.push(HONEST, taking(100)));
+        (0..1_000).for_each(|number| queue.push(Turn::Getters(Address([number as u8 % 10; 32])), 0, taking(5_000)));
+        (0..40).for_each(|_| queue.push(HONEST, 0, taking(100)));
         let served: Vec<Turn> = (0..50).map(|_| serve(&mut queue)).collect();
         assert_eq!(served.iter().filter(|object| **object == HONEST).count(), 40);
     }
 
     #[test]
+    fn a_quiet_client_passes_the_trials_of_a_busy_one_of_the_same_node() {
+        let mut queue = Queue::default();
+        (1..=100).for_each(|load| queue.push(Turn::Trials(1), load, taking(5_000)));
+        queue.push(Turn::Trials(1), 1, taking(100));
+        serve(&mut queue);
+        assert_eq!(queue.pop(1).unwrap().1(), Duration::from_micros(100));
+    }
+
+    #[test]
     fn full_queue_drops_calls_of_the_longest_line() {
         let mut queue = Queue::default();
-        (0..2 * WAITING_MAX).for_each(|_| queue.push(Turn::Getters(Address([1; 32])), taking(5_000)));
-        queue.push(HONEST, taking(100));
+        (0..2 * WAITING_MAX).for_each(|_| queue.push(Turn::Getters(Address([1; 32])), 0, taking(5_000)));
+        queue.push(HONEST, 0, taking(100));
         assert_eq!(queue.lines.values().map(|line| line.jobs.len()).sum::<usize>(), WAITING_MAX);
         assert_eq!(
             (queue.waiting, serve(&mut queue), serve(&mut queue)),
@@ -207,7 +230,7 @@ mod tests {
     #[test]
     fn one_object_does_not_take_all_threads_and_idle_lines_are_forgotten() {
         let mut queue = Queue::default();
-        (0..2).for_each(|_| queue.push(HONEST, taking(100)));
+        (0..2).for_each(|_| queue.push(HONEST, 0, taking(100)));
         let (object, job) = queue.pop(1).unwrap();
         assert!(queue.pop(1).is_none());
         queue.finish(&object, job());
@@ -223,10 +246,10 @@ mod tests {
                 std::thread::current().id()
             })
         };
-        let spent = std::sync::Arc::<Stopwatch>::default();
-        let context = context::Context { payer: Payer::Peer(spent.clone()), ..Default::default() };
+        let remote = std::sync::Arc::<Remote>::default();
+        let context = context::Context { payer: Payer::Peer(remote.clone()), ..Default::default() };
         let threads = context.scope(futures::future::join_all((0..100).map(call))).await;
         let threads: BTreeSet<String> = threads.into_iter().map(|thread| format!("{:?}", thread.unwrap())).collect();
-        assert!(threads.len() <= 4 && spent.read() >= Duration::from_micros(100), "{threads:?} {spent:?}");
+        assert!(threads.len() <= 4 && remote.spent.read() >= Duration::from_micros(100), "{threads:?} {remote:?}");
     }
 }

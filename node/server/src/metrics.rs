@@ -243,7 +243,7 @@ metrics! {
         |s| one(float(s.status.round_trip.as_us()) / 1e6);
     Gauge "smt_committee_since": "First epoch of the own committee; it changes when a seat gets new keys",
         |s| of_core(s, |core| float(core.committee_since));
-    Gauge "smt_approvals" by "replica": "Changes of seats or rules that a replica of the own shard approves in its newest report",
+    Gauge "smt_approvals" by "replica": "Changes of seats, rules or budgets that a replica of the own shard approves in its newest report",
         |s| by(s.core.iter().flat_map(|core| &core.approvals).map(|(seat, count)| (seat.as_str(), float(*count))));
     Gauge "smt_convictions": "Kinds of evidence of misbehaviour in the own shard; above 0, a replica has signed conflicting records",
         |s| of_core(s, |core| float(core.convictions));
@@ -278,7 +278,8 @@ metrics! {
     Counter "smt_budget_used_total" by "of": "What the shard's objects have used since genesis, of `fuel` and of `bytes`", |s| budget(s, |[used, ..]| used);
     Gauge "smt_budget_left" by "of": "What the shard's buckets of `fuel` and `bytes` hold; below 0 if a call has overdrawn one. While one stays low, heavy users wait",
         |s| budget(s, |[_, left, _]| left);
-    Gauge "smt_budget_per_second" by "of": "The rates at which these buckets fill, from genesis; also the most that they hold", |s| budget(s, |[.., rates]| rates);
+    Gauge "smt_budget_per_second" by "of": "The rates at which these buckets fill, as the genesis or the shard's operators have set them; also the most that they hold", |s| budget(s, |[.., rates]| rates);
+    Counter "smt_gas_spent_total": "Gas that the entries which this node has run since its start have taken from balances; 0 without prices", |s| count(s.pulse.gas);
     Gauge "smt_log_uncut_bytes": "Bytes used by entries that are in no cut yet; at 128 MiB the log waits for a cut", |s| of_core(s, |core| float(core.uncut_bytes));
     Gauge "smt_pool_operations": "Operations waiting for an entry of the log; at most 16,384", |s| of_core(s, |core| float(core.pooled));
     Gauge "smt_core_answer_seconds": "Time in which the core's thread answered this request; above 1 s, this and all values of the core are absent",
@@ -318,7 +319,7 @@ metrics! {
     Counter "smt_rpc_charged_seconds_total": "CPU time that the rate limit has charged to clients; those on this machine are free", |s| one(s.traffic.charged.as_secs_f64());
     Gauge "smt_forwarded_held_bytes": "Memory held for calls that other nodes have forwarded, and for their answers; at most 288 MiB for replicas and as much for followers",
         |s| count(s.forwarded_bytes);
-    Gauge "smt_getters_waiting": "Getters and replays that wait for a thread; at most 8,192", |s| count(s.getters_waiting);
+    Gauge "smt_getters_waiting": "Getters, trials and replays that wait for a thread; at most 8,192", |s| count(s.getters_waiting);
     Counter "smt_getter_runs_total": "Getters that have run because the cache lacked their answer", |s| count(s.getter_runs);
     Counter "smt_subscription_lookups_total": "Times that a subscription has looked for a new answer, operation, balance or stage", |s| count(s.subscription_lookups);
     Counter "smt_rpc_calls_total" by "method": "Calls of clients", |s| counts(&s.traffic.calls);

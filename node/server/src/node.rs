@@ -10,6 +10,7 @@ use smt_api::methods::{MethodDef, Needs};
 use smt_api::wire::{AddressText, ShardWord};
 use smt_consensus::{Replica, archive};
 use smt_ledger::ShardLedger;
+use smt_ledger::objects::LiveObjects;
 use smt_replica::ReplicaHandle;
 use smt_replica::job::Unavailable;
 use smt_replica::peers::NetworkView;
@@ -172,6 +173,11 @@ impl Node {
     /// The shard's time, microseconds. It never goes back, so it is ahead of the clocks for a while after they were set back.
     pub(crate) fn shard_time_us(&self) -> u64 {
         self.peers_time_us().max(self.handle.pulse().cut_us)
+    }
+
+    /// The time at which a call would run next on `live`, microseconds. The core's next entry is never earlier.
+    pub(crate) fn time_for_calls_us(&self, live: &LiveObjects) -> u64 {
+        self.view.clock.now().max(self.handle.pulse().cut_us).max(live.time_us())
     }
 
     /// How far the shard's time is ahead of the peers' clocks, microseconds.

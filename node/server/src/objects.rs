@@ -1,9 +1,11 @@
 //! The shared objects of this shard: operations, reads, and what has happened to an object.
 
+mod admission;
 mod errors;
 mod log;
+mod usage;
 
-pub(crate) use errors::answer_of;
+pub(crate) use errors::{answer_of, is_unaccepted};
 
 use crate::context;
 use crate::getters::{self, Turn};
@@ -11,19 +13,20 @@ use crate::live::Query;
 use crate::live::cache::Cache;
 use crate::node::{self, Node};
 use crate::proofs::paths::Paths;
-use errors::{failed, late, paused, unordered};
+use admission::Admission;
+use errors::{Rejected, failed, late, of_failure, paused, unordered};
 use log::{Log, PAGE_BYTES};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, OperationRecord, QUOTA_PROGRAMS_MAX, ReadMode};
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::{Done, Unordered, archive};
-use smt_ledger::objects::{LiveObjects, Pending, Queried, Selection, Touched};
+use smt_ledger::objects::{Attempt, LiveObjects, MAX_REGISTRY_FUEL, Pending, Queried, Selection, Touched};
 use smt_replica::job::Job;
 use smt_replica::operations::Outcome;
 use smt_replica::peers::forwarded::{Evaluation, Evaluations, Getter, Getters};
 use smt_types::address::Hrp;
 use smt_types::log::{ordinal, position_of};
-use smt_types::{Address, Epoch, OperationId, Seq, SignedOperation};
+use smt_types::{Address, Domain, Epoch, OperationId, Payer, Seq, SignedOperation};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -48,13 +51,15 @@ const FAILED_LISTED_MAX: usize = 20;
 pub(crate) struct Objects {
     node: Node,
     paths: Arc<Paths>,
+    admission: Admission,
     pub(crate) cache: Arc<Cache>,
     replay_lock: tokio::sync::Mutex<()>,
 }
 
 impl Objects {
     pub(crate) fn new(node: Node, paths: Arc<Paths>) -> Objects {
-        Objects { node, paths, cache: Arc::default(), replay_lock: tokio::sync::Mutex::default() }
+        let admission = Admission::new(node.clone());
+        Objects { node, paths, admission, cache: Arc::default(), replay_lock: tokio::sync::Mutex::default() }
     }
 
     /// Submits an operation on an object of this shard, and waits until it has run or the deadline has come.
@@ -73,37 +78,57 @@ impl Objects {
             return Err(error);
         }
         let outcome = async {
-            match self.node.handle.operate(signed.clone()).await {
-                // An idle log's time stands still, and only that time can make the expiry final. And a replica that is behind must not
-                // refuse for good what the others have accepted.
-                Some(Outcome::Core(Err(Unordered::Overdue | Unordered::NoQuota))) => {
-                    match self.node.handle.confirm().await {
-                        Some(Outcome::Core(Ok(_))) => self.node.handle.operate(signed).await,
-                        failed => failed,
-                    }
+            match self.admission.submit(&signed).await {
+                Err(rejected) if rejected.needs_confirmation() => {
+                    self.confirm().await?;
+                    self.admission.submit(&signed).await
                 }
                 outcome => outcome,
             }
         };
         match tokio::time::timeout_at(context::deadline(), outcome).await {
-            Ok(Some(Outcome::Core(Ok(done)))) => self.result(done),
-            Ok(Some(Outcome::Core(Err(Unordered::Expired)))) | Err(_) => {
+            Ok(Ok((done, is_guest))) => self.result(done, is_guest),
+            Ok(Err(Rejected::Core(Unordered::Expired))) | Err(_) => {
                 let state = self.node.handle.live_objects()?.lane(&lane);
                 Err(late(seq, state.map_or(seq, |state| state.next)))
             }
-            Ok(Some(Outcome::Core(Err(error)))) => Err(unordered(&error)),
-            Ok(Some(Outcome::Signature)) => {
-                Err(RpcError::new(ErrorKind::BadSignature, "the caller's signature is invalid"))
-            }
-            Ok(None) => Err(paused()),
+            Ok(Err(rejected)) => Err(rejected.into_error()),
         }
     }
 
-    fn result(&self, done: Done) -> Result<schema::OperationResult, RpcError> {
+    fn result(&self, done: Done, is_guest: bool) -> Result<schema::OperationResult, RpcError> {
         let Done { id, ordinal, outcome } = done;
-        let answer = outcome.map_err(|failure| failed(&failure, ordinal))?;
-        let shard = self.node.id().shard.into();
-        Ok(schema::OperationResult { id: id.0.into(), shard, ordinal: Decimal(ordinal), answer: HexBytes(answer) })
+        let answer = HexBytes(outcome.map_err(|failure| failed(&failure, ordinal))?);
+        let (shard, guest) = (self.node.id().shard.into(), is_guest.then_some(true));
+        Ok(schema::OperationResult { id: id.0.into(), shard, ordinal: Decimal(ordinal), answer, guest })
+    }
+
+    pub(crate) async fn simulate(&self, params: schema::SimulateQuery) -> Result<schema::Simulation, RpcError> {
+        if self.node.view.genesis.is_closed() {
+            let text =
+                "this network is closed, so it simulates no calls: they could probe an object without leaving a trace";
+            return Err(RpcError::new(ErrorKind::AccessDenied, text));
+        }
+        let (object, node) = (self.node.address(&params.object)?, self.node.clone());
+        self.objects_with(&object).await?;
+        // These bytes are too short for a key, so nobody has this address.
+        let caller = context::viewer().unwrap_or_else(|| Address(smt_types::hash::hash(Domain::Address, b"nobody").0));
+        let run = move || {
+            let (live, fuel) = (node.handle.live_objects()?, params.fuel.map_or(MAX_REGISTRY_FUEL, |fuel| fuel.0));
+            let attempt = Attempt { object, caller, method: params.method, arguments: &params.arguments.0, fuel };
+            let tried = live.simulate(attempt, node.time_for_calls_us(&live));
+            let tried = tried.ok_or_else(|| unordered(&Unordered::UnknownObject))?;
+            let price = live.limits().prices.and_then(|prices| prices.price_of_gas(tried.gas));
+            Ok(schema::Simulation {
+                error: tried.outcome.as_ref().err().map(of_failure),
+                answer: tried.outcome.ok().map(HexBytes),
+                fuel: Decimal(tried.fuel),
+                gas: Decimal(tried.gas),
+                price: price.map(|price| Decimal(price.0)),
+                ordinal: Decimal(live.last_ordinal()),
+            })
+        };
+        getters::run(Turn::trials(), run).await?
     }
 
     pub(crate) async fn get_operation(&self, params: schema::OperationQuery) -> Result<OperationRecord, RpcError> {
@@ -422,6 +447,24 @@ impl Objects {
             units_in_use: live.units_in_use(),
             price: live.unit_price().map(|price| Decimal(price.0)),
             programs: live.uploads(&holder, QUOTA_PROGRAMS_MAX).into_iter().map(Into::into).collect(),
+        })
+    }
+
+    pub(crate) async fn get_gas(&self, params: schema::ByAddress) -> Result<schema::GasInfo, RpcError> {
+        let (address, live) = (self.node.address(&params.address)?, self.node.handle.live_objects()?);
+        let sponsor = live.sponsor(&address);
+        let gas = live.gas(&sponsor);
+        let guests = live.funds(&address, &Address::default(), Payer::Object, self.node.time_for_calls_us(&live));
+        let of_object = |gas| Decimal(if address.is_object() { gas } else { 0 });
+        Ok(schema::GasInfo {
+            address: params.address,
+            sponsor: smt_api::convert::address_text(&sponsor, self.node.view.hrp()),
+            balance: Decimal(gas.balance),
+            kept: of_object(gas.kept),
+            member_rate: of_object(gas.rates.member),
+            guests_rate: of_object(gas.rates.guests),
+            guests_allowance: of_object(guests.map_or(0, |funds| funds.allowance)),
+            waits_for_gas: live.waits_for_gas(&address),
         })
     }
 

@@ -12,7 +12,7 @@ use crate::faucet::service::FaucetService;
 use crate::feeds::Feeds;
 use crate::forwarder::{Forwarder, Request};
 use crate::node::Node;
-use crate::objects::Objects;
+use crate::objects::{Objects, is_unaccepted};
 use crate::payments::Payments;
 use crate::payments::accounts::Accounts;
 use crate::payments::lookup::{Lookup, Search};
@@ -169,7 +169,7 @@ impl Router {
             shard if self.node.is_replica_of(shard) => {
                 self.node.guard::<methods::SubmitOperation>(self.objects.operate(signed)).await
             }
-            shard => self.forwarder.ask_shard(shard, &Request::new(forwarded::OPERATE, operation.0)).await,
+            shard => self.forwarder.offer(shard, &Request::new(forwarded::OPERATE, operation.0), is_unaccepted).await,
         }
     }
 
@@ -208,11 +208,14 @@ impl Router {
         Ok(history)
     }
 
-    /// A key can have a quota in every shard, and gets that of this node's.
-    async fn get_quota(&self, params: schema::ByAddress) -> Result<schema::QuotaInfo, RpcError> {
+    /// Answers a question about storage or gas. A key can have those in every shard, and gets the answer for this node's.
+    async fn ask_about_holder<M: Local<Params = schema::ByAddress>>(
+        &self,
+        params: M::Params,
+    ) -> Result<M::Reply, RpcError> {
         match self.node.address(&params.address)?.is_object() {
-            true => self.answer_in::<methods::GetQuota>(self.node.home(&params.address)?, LIVE, params).await,
-            false => self.answer_here::<methods::GetQuota>(params).await,
+            true => self.answer_in::<M>(self.node.home(&params.address)?, LIVE, params).await,
+            false => self.answer_here::<M>(params).await,
         }
     }
 
@@ -352,6 +355,8 @@ implement!(Local::answer(router, params) {
     GetObject => router.objects.get_object(params),
     GetProgram => router.objects.get_program(params),
     GetQuota => router.objects.get_quota(params),
+    GetGas => router.objects.get_gas(params),
+    Simulate => router.objects.simulate(params),
     GetObjectState => router.objects.get_object_state(params),
     GetScheduledCalls => router.objects.get_scheduled_calls(params),
     ReplayOperation => router.objects.replay_operation(params),
@@ -396,7 +401,8 @@ implement!(Routed::call(router, params) {
         let home = params.shard.as_ref().map(|shard| router.node.shard(shard)).transpose()?;
         router.find_operation::<Self>(home, "ordinal", params)
     },
-    GetQuota => router.get_quota(params),
+    GetQuota => router.ask_about_holder::<Self>(params),
+    GetGas => router.ask_about_holder::<Self>(params),
     GetActivity => router.get_activity(params),
     GetReplica => router.status.get_replica(params),
     GetLink => router.snapshots.link(params),

@@ -26,9 +26,10 @@ use smt_api::stage::Stage;
 use smt_api::wire::{Decimal, HexBytes};
 use smt_consensus::topology::district;
 use smt_ledger::objects::{built_in, registry_of};
+use smt_types::gas::FEE_GAS;
 use smt_types::limits::UNIT_BYTES;
 use smt_types::message::NodeId;
-use smt_types::{Lamport, ReplicaIndex};
+use smt_types::{Budgets, Lamport, ReplicaIndex};
 use std::sync::Arc;
 
 /// Describes this node and its peers.
@@ -45,7 +46,9 @@ impl Status {
     /// What this node is, and how it does.
     pub(crate) async fn node_info(&self, _: schema::Empty) -> Result<schema::NodeInfo, RpcError> {
         let (view, node) = (&self.node.view, self.node.id());
-        let lamport = self.node.ask(|replica, _| replica.lamport()).await.unwrap_or(Lamport(0));
+        // The copy of the objects learns of new budgets only with the next entry of the log.
+        let asked = self.node.ask(|replica, _| (replica.lamport(), replica.budgets())).await;
+        let (lamport, budgets) = asked.unwrap_or_else(|_| (Lamport(0), self.node.handle.objects.borrow().budgets()));
         let health = self.signs().health();
         let committee = view.network.committee(node.shard);
         let text = |address| smt_api::convert::address_text(&address, view.hrp());
@@ -73,7 +76,7 @@ impl Status {
             payments: Decimal(self.node.handle.pulse().reached(Stage::Final)),
             peers: u32::try_from(self.node.handle.swarm().connected().len()).unwrap_or(u32::MAX),
             disk_free_bytes: self.disk.disk_free_bytes().map(Decimal),
-            limits: self.limits_info(),
+            limits: self.limits_info(budgets),
             faucet: self.faucet.clone(),
             faucet_url: self.faucet_url.clone(),
             object: text(built_in(node.shard)),
@@ -97,19 +100,20 @@ impl Status {
         }
     }
 
-    fn limits_info(&self) -> schema::LimitsInfo {
+    fn limits_info(&self, budgets: Budgets) -> schema::LimitsInfo {
         let (genesis, shard) = (&self.node.view.genesis, self.node.id().shard);
         let prices =
             genesis.limits.prices.zip(genesis.fee_account(shard)).map(|(prices, account)| schema::PricesInfo {
                 fee: Decimal(prices.fee.0),
+                gas_per_fee: Decimal(FEE_GAS),
                 fee_account: smt_api::convert::address_text(&account, self.node.view.hrp()),
                 unit_price: Decimal(prices.unit_price.0),
                 units_max: prices.units_max,
                 unit_bytes: u32::try_from(UNIT_BYTES).unwrap_or(u32::MAX),
             });
         schema::LimitsInfo {
-            fuel_per_second: Decimal(genesis.limits.fuel_per_second),
-            bytes_per_second: Decimal(genesis.limits.bytes_per_second),
+            fuel_per_second: Decimal(budgets.fuel_per_second),
+            bytes_per_second: Decimal(budgets.bytes_per_second),
             prices,
         }
     }

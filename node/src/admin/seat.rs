@@ -1,4 +1,4 @@
-//! `smt-node seat` and `smt-node rules`: how operators change their shard's keys and rules.
+//! `smt-node seat`, `smt-node rules` and `smt-node budgets`: how operators change their shard's keys, rules and budgets.
 //!
 //! Each operator asks only the own node. An approval is a file in its state directory ([`smt_replica::seat::approvals`]).
 
@@ -49,7 +49,7 @@ enum SeatAction {
     },
     /// Show what a request would change. With --confirm, approve it for a day.
     Approve(Approve),
-    /// Show the shard's seats and rules, and who has approved which change.
+    /// Show the shard's seats, rules and budgets, and who has approved which change.
     Status(Asked),
     /// Take an approval back. That is too late once a cut has announced the change.
     Withdraw {
@@ -115,6 +115,36 @@ enum RulesAction {
     },
 }
 
+/// Change how much work the objects of a shard may do.
+///
+/// The operators of a quorum approve the same numbers. They may rise or fall. Every replica and follower must be able to
+/// keep up with them. `smt-node seat status` shows the present budgets, and who has approved.
+#[derive(Debug, Args)]
+pub struct BudgetsCommand {
+    #[command(subcommand)]
+    action: BudgetsAction,
+}
+
+#[derive(Debug, Subcommand)]
+enum BudgetsAction {
+    /// Show what new budgets would change. With --confirm, approve them for a day.
+    Approve {
+        /// The fuel that all objects may use in a second [default: as it is]
+        #[arg(long, value_name = "FUEL")]
+        fuel_per_second: Option<u64>,
+        /// What their calls may store in a second, such as 8MiB [default: as it is]
+        #[arg(long, value_name = "SIZE", value_parser = crate::run::settings::size)]
+        bytes_per_second: Option<u64>,
+        #[command(flatten)]
+        own: Own,
+        /// Approve
+        #[arg(long)]
+        confirm: bool,
+    },
+    /// Take your approval back. That is too late once a cut has announced the change.
+    Withdraw(Own),
+}
+
 impl SeatCommand {
     /// Runs the command.
     ///
@@ -151,6 +181,28 @@ impl RulesCommand {
             }
             RulesAction::Withdraw { rules, own } => {
                 print(&OwnNode::find(&own.state)?.withdraw(Name::Rules(Rules(*rules)))?)
+            }
+        }
+    }
+}
+
+impl BudgetsCommand {
+    /// Runs the command.
+    ///
+    /// # Errors
+    /// The node does not answer, or the change is refused.
+    pub fn run(&self) -> anyhow::Result<()> {
+        match &self.action {
+            BudgetsAction::Approve { fuel_per_second, bytes_per_second, own, confirm } => {
+                let node = OwnNode::find(&own.state)?;
+                let budgets = node.shard.next_budgets(*fuel_per_second, *bytes_per_second)?;
+                let change = Reconfiguration::Budgets(budgets);
+                print(&format!("{}\n{}", node.shard.forecast(&change), node.bounds(budgets)))?;
+                print(&if *confirm { node.approve(change)? } else { format!("{UNCHANGED} add --confirm.") })
+            }
+            BudgetsAction::Withdraw(own) => {
+                let node = OwnNode::find(&own.state)?;
+                print(&node.withdraw(node.approved_budgets().context("you have no open approval of budgets")?)?)
             }
         }
     }

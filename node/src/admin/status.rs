@@ -100,6 +100,7 @@ fn describe(info: &NodeInfo, peers: &Peers, counters: Option<&Counters>, cut: Op
         let (taken, waiting) = (counters.payments_received, counters.waiting);
         row("payments", format!("{taken} received, {refused} of them refused, {waiting} waiting"));
     }
+    row("budgets", format!("{} fuel and {} bytes a second", info.limits.fuel_per_second, info.limits.bytes_per_second));
     row("network", format!("{}, genesis {}", info.network, info.genesis_hash));
     row("up", format!("{}, version {}", duration(Duration::from_millis(info.uptime_ms.0)), info.version));
     columns(&rows)

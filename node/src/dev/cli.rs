@@ -66,8 +66,8 @@ pub struct DevCommand {
     /// Balance of each of these accounts, in base units [default: 1000000000]
     #[arg(long, value_name = "B")]
     balance: Option<u64>,
-    /// Behave like a public network: payments cost a fee, storage locks a deposit, and objects get a fifth of the fuel
-    /// and bytes per second [default: false]
+    /// Behave like a public network: payments cost a fee, calls cost gas, storage locks a deposit, and objects get a fifth
+    /// of the fuel and bytes per second [default: false]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, default_missing_value = "true", require_equals = true)]
     public_limits: Option<bool>,
     /// Run a closed network: only an object's owner sees its state, log and events [default: false]

@@ -1,15 +1,17 @@
-//! `object call`: lists what an object offers, reads a getter, or calls a mutator, with or without money.
+//! `object call`: lists what an object offers, reads a getter, or calls or simulates a mutator, with or without money.
 
 use super::cli::Call;
 use super::operate::Signing;
+use super::purchase::provide_gas;
 use super::session::{Known, Session, method, usage};
 use super::values::{self, text};
-use super::{ownership, preview, storage};
+use super::{gas, ownership, preview, storage};
 use crate::wallet::commands::pay;
 use serde_json::json;
 use smt_api::error::ErrorKind;
-use smt_base::output::{Failure, Report, lines, say};
+use smt_base::output::{Exit, Failure, Report, lines, say};
 use smt_base::text::without_0x;
+use smt_client::Simulation;
 use smt_client::send::Request;
 use smt_ledger::objects::{Case, Method, MethodKind, Named, RegistryMethod, Type};
 use smt_types::payment::{MAX_SENT_BYTES, call_memo};
@@ -25,7 +27,7 @@ pub(super) fn run(
     let mut object = session.find(&flags.object)?;
     let Some(name) = &flags.method else { return Ok(offers(&object)) };
     let patience = Duration::from_secs(flags.timeout.into());
-    if method(&object.description, name)?.kind != MethodKind::Getter {
+    if method(&object.description, name)?.kind != MethodKind::Getter && !flags.simulate {
         (object, _) = session.verified(&flags.object, patience)?;
     }
     let method = method(&object.description, name)?;
@@ -45,19 +47,58 @@ pub(super) fn run(
     if flags.once.idempotency_key.is_some() || flags.once.again {
         return Err(usage("--idempotency-key and --again are for calls with money: add --pay AMOUNT"));
     }
+    if method.kind == MethodKind::Getter && flags.simulate {
+        return Err(usage(format!("{} only reads, which costs no gas: leave out --simulate", method.name)));
+    }
     if method.kind == MethodKind::Getter {
         let answer = session
             .reading(&flags.signer, |session| session.ask(&object, method, arguments.clone(), flags.confirmed))?;
         return Ok(Report::new(text(&method.returns, &answer), json!({ "answer": answer })));
     }
-    let signer = key()?;
+    let mut signer = key()?;
     let is_registry = object.address == session.registry_for(&object.address);
+    if flags.simulate {
+        return simulate(session, &signer, &object, method, &arguments);
+    }
+    let pays_itself = is_registry || flags.own_gas;
+    if pays_itself && session.prices().is_some() {
+        session.check_shard(&object.address)?;
+    }
     let effect = if is_registry { confirm_registry_call(session, &signer, method.id, flags)? } else { None };
+    if pays_itself {
+        provide_gas(session, &signer, (None, flags.yes))?;
+        signer = signer.with_own_gas();
+    }
     signer.announce(&method.name);
-    let done = signer.operate((object.address, method.id, &arguments), patience)?;
+    let done = signer.operate((object.address, method.id, &arguments), patience).map_err(|mut failure| {
+        if !pays_itself && [ErrorKind::NoGas, ErrorKind::RateUsedUp].iter().any(|kind| failure.kind == kind.word()) {
+            failure.message.push_str("\nTo pay for the call yourself, add --own-gas.");
+        }
+        failure
+    })?;
     let answer = values::read(&method.returns, &done.answer, session.hrp);
     let json = json!({ "answer": answer, "id": done.id, "ordinal": done.ordinal.to_string() });
     Ok(Report::new(effect.unwrap_or_else(|| text(&method.returns, &answer)), json))
+}
+
+/// Reports what a call would answer and cost, by the node's word.
+fn simulate(
+    session: &Session,
+    signer: &Signing,
+    object: &Known,
+    method: &Method,
+    arguments: &[u8],
+) -> Result<Report, Failure> {
+    let Simulation { answer, fuel, gas, price, .. } = signer.simulate((object.address, method.id, arguments))?;
+    let answer = answer.map_err(|error| {
+        let text = format!("the call would fail: {}", error.message);
+        Failure::foreign(Exit::Failed, &error.kind, &text).with("refused", error.refused).with("gas", gas.to_string())
+    })?;
+    let answer = values::read(&method.returns, &answer, session.hrp);
+    let human = [("fuel", fuel.to_string()), ("cost", gas::priced(session, gas))];
+    let human = format!("answer   {}\n{}", text(&method.returns, &answer), gas::labelled(human));
+    let [fuel, gas, price] = [fuel, gas, price].map(|number| number.to_string());
+    Ok(Report::new(human, json!({ "answer": answer, "fuel": fuel, "gas": gas, "price": price })))
 }
 
 /// Sends the call as a payment, through the wallet's journal, and prints the verified answer.
@@ -106,13 +147,14 @@ fn confirm_registry_call(
             confirmed.map(|(_, effect)| Some(effect))
         }
         [object] if method == RegistryMethod::Remove as u32 => {
-            preview::confirm_removal(session, &session.parse(object)?, flags.yes).map(|()| None)
+            let question = preview::removal(session, &session.parse(object)?)?;
+            provide_gas(session, signer, (Some(&question), flags.yes)).map(|()| None)
         }
         [object, program] if method == RegistryMethod::Upgrade as u32 => {
             let program = Digest::from_hex(&without_0x(program).to_ascii_lowercase());
             let program = program.ok_or_else(|| usage("a program is named by 64 hex digits"))?;
             let object = session.parse(object)?;
-            preview::confirm_upgrade(session, &object, &session.module(program, &object)?, flags.yes).map(|()| None)
+            preview::confirm_upgrade(session, &object, &session.module(program, &object)?, flags.yes).map(|_| None)
         }
         _ => Ok(None),
     }

@@ -41,13 +41,15 @@ pub enum Action {
     Publish(Publish),
     /// Create another object that runs a published program
     Create(Create),
-    /// Show an object or a key, with its storage, its deposit and its pending messages
+    /// Show an object or a key, with its storage, its gas, what its methods have lately cost, and its pending messages
     Show(Show),
-    /// Buy storage for an object or a key. Anybody may pay for it
+    /// Buy storage or gas for an object or a key. Anybody may pay for it
     Fund(Fund),
-    /// Give up storage that is not in use, and get its deposit back
+    /// Set how much gas a second an object spends on the calls of its members and of guests
+    Sponsor(Sponsor),
+    /// Give up storage that is not in use, or gas, and get the money back
     Release(Release),
-    /// Delete an object or a program, and get its deposit back
+    /// Delete an object or a program, and get its deposit back. This also pays out the gas of the object and of your key
     Remove(Remove),
     /// Make another key, or an object, the owner of an object
     HandOver(HandOver),
@@ -149,7 +151,7 @@ pub struct Dev {
     /// Upgrade without asking, even if that deletes stored entries
     #[arg(long)]
     pub yes: bool,
-    /// Try the program under the limits and prices of a public network. The faucet pays for its storage
+    /// Try the program under the limits and prices of a public network. The faucet pays for its storage and its gas
     #[arg(long)]
     pub public_limits: bool,
     /// Try the program on a closed network, where users see only what its getters answer them
@@ -186,9 +188,9 @@ pub struct Publish {
     /// Create the object in the shard and the family of this address, so that it can call the objects of that family
     #[arg(long, value_name = "ADDRESS", conflicts_with = "upgrade")]
     pub near: Option<String>,
-    /// The new object's storage.
+    /// The new object's storage and gas.
     #[command(flatten)]
-    pub quota: FirstQuota,
+    pub supplies: FirstSupplies,
     /// Upgrade and pay without asking
     #[arg(long)]
     pub yes: bool,
@@ -209,9 +211,9 @@ pub struct Create {
     /// Create the object in the shard and the family of this address, so that it can call the objects of that family
     #[arg(long, value_name = "ADDRESS")]
     pub near: Option<String>,
-    /// The new object's storage.
+    /// The new object's storage and gas.
     #[command(flatten)]
-    pub quota: FirstQuota,
+    pub supplies: FirstSupplies,
     /// Pay without asking
     #[arg(long)]
     pub yes: bool,
@@ -223,13 +225,16 @@ pub struct Create {
 /// Units of storage of a new object, unless the user names a number: 1 MiB, or some 1,500 small entries.
 pub(super) const FIRST_UNITS: u32 = 16;
 
-/// The storage of a new object.
+/// The storage and the gas of a new object.
 #[derive(Debug, Args)]
 #[group(skip)]
-pub struct FirstQuota {
+pub struct FirstSupplies {
     /// Storage of a new object on a network with prices, in units of 64 KiB
     #[arg(long, value_name = "N", default_value_t = FIRST_UNITS, value_parser = clap::value_parser!(u32).range(1..))]
     pub units: u32,
+    /// Money to spend on the gas of a new object on a network with prices, in base units [default: 2,000 times the fee of a payment]
+    #[arg(long, value_name = "AMOUNT", value_parser = parse_amount)]
+    pub gas: Option<Amount>,
 }
 
 /// Flags of `object show`.
@@ -246,16 +251,39 @@ pub struct Show {
 /// Flags of `object fund`.
 #[derive(Debug, Args)]
 pub struct Fund {
-    /// Address of an object or a key [default: the key that signs]
+    /// Address of an object or a key, or `table` [default: the key that signs]
     #[arg(value_name = "ADDRESS")]
     pub holder: Option<String>,
     /// The size that its quota is to have, in units of 64 KiB. Only what is missing is bought
-    #[arg(long, value_name = "N")]
-    pub units: u32,
+    #[arg(long, value_name = "N", required_unless_present = "gas")]
+    pub units: Option<u32>,
+    /// Add gas for so many base units. A key gets it in the node's shard
+    #[arg(long, value_name = "AMOUNT", value_parser = parse_amount)]
+    pub gas: Option<Amount>,
     /// Pay without asking
     #[arg(long)]
     pub yes: bool,
     /// The key that pays.
+    #[command(flatten)]
+    pub signer: Signer,
+}
+
+/// Flags of `object sponsor`.
+#[derive(Debug, Args)]
+pub struct Sponsor {
+    /// Address of an object that you own
+    #[arg(value_name = "OBJECT")]
+    pub object: String,
+    /// Gas a second for each member. With 0, the object pays for no member [default: as it is]
+    #[arg(long, value_name = "GAS", required_unless_present = "guests")]
+    pub member: Option<u64>,
+    /// Gas a second for all guests together. With 0, the object pays for no guest [default: as it is]
+    #[arg(long, value_name = "GAS")]
+    pub guests: Option<u64>,
+    /// Buy gas for your key, or raise the rates of a sealed object, without asking
+    #[arg(long)]
+    pub yes: bool,
+    /// The key that signs.
     #[command(flatten)]
     pub signer: Signer,
 }
@@ -269,6 +297,12 @@ pub struct Release {
     /// Number of units to give up [default: all that are free]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub units: Option<u32>,
+    /// Give up all gas instead of storage
+    #[arg(long, conflicts_with = "units")]
+    pub gas: bool,
+    /// Buy the gas that your key needs for this without asking
+    #[arg(long)]
+    pub yes: bool,
     /// The key that signs.
     #[command(flatten)]
     pub signer: Signer,
@@ -280,7 +314,7 @@ pub struct Remove {
     /// Address of an object that you own, or the hash of a program that you have uploaded
     #[arg(value_name = "OBJECT|PROGRAM")]
     pub name: String,
-    /// Delete an object without asking
+    /// Delete an object, and buy the gas that your key needs for this, without asking
     #[arg(long)]
     pub yes: bool,
     /// The key that signs.
@@ -297,7 +331,7 @@ pub struct HandOver {
     /// The new owner: the name of one of your keys, or the address of a key or of an object in the same family
     #[arg(value_name = "OWNER")]
     pub owner: String,
-    /// Hand the object over without asking
+    /// Hand the object over and pay without asking
     #[arg(long)]
     pub yes: bool,
     /// The key that signs.
@@ -340,7 +374,13 @@ pub struct Call {
     /// Whether a call with money continues an earlier one.
     #[command(flatten)]
     pub once: Once,
-    /// For the registry: seal, upgrade, hand over or remove an object without asking
+    /// Pay for the call with your key's gas, instead of the object's. Calls of the registry always do
+    #[arg(long, conflicts_with = "pay")]
+    pub own_gas: bool,
+    /// Show what the call would answer and cost, without making it
+    #[arg(long, conflicts_with = "pay", requires = "method")]
+    pub simulate: bool,
+    /// Do not ask before buying gas for your key, or before the registry seals, upgrades, hands over or removes an object
     #[arg(long)]
     pub yes: bool,
     /// Longest time to wait, in seconds. If the outcome is not known by then, repeat the command: it continues the same call

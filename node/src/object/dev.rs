@@ -9,9 +9,10 @@ mod watch;
 
 use super::cli::{Dev, FIRST_UNITS};
 use super::operate::Signing;
+use super::purchase::Supplies;
 use super::registry::{bytes, call};
 use super::session::Session;
-use super::{look, preview, publish};
+use super::{gas, look, preview, publish};
 use crate::wallet::choice::Choice;
 use network::Network;
 use owner::Owner;
@@ -51,6 +52,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     let signer = &Signing::of(choice.dir()?, &session, &flags.signer)?;
     take_money(&session, signer)?;
     let (object, mut program) = start(&session, signer, flags, &module)?;
+    say(&gas::labelled(gas::summary(&session, &object).0));
     let site = site(&session, signer, flags, object, own_network.is_some())?;
     let mut version = 0u32;
     let show = |version: u32| -> Result<(), Failure> {
@@ -81,9 +83,7 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
         let upgraded = sources.build().and_then(|(module, description)| {
             let next = program_hash(&module);
             if next != program {
-                preview::confirm_upgrade(&session, &object, &module, flags.yes)?;
-                publish::provide(&session, signer, (Some(&module), 0), (None, is_play_money(&session)))?;
-                publish::upload(&session, signer, &module)?;
+                prepare_upgrade(&session, signer, flags, &object, &module)?;
                 let upgraded = publish::upgrade(&session, signer, &object, next);
                 // Otherwise the versions would fill the key's storage. One that an object still runs is refused, and stays.
                 let unused = if upgraded.is_ok() { program } else { next };
@@ -114,6 +114,18 @@ pub(super) fn run(flags: &Dev, remote: Remote, choice: &Choice) -> Result<Report
     }
 }
 
+/// Asks if an upgrade would delete entries, publishes its program, and buys what the object lacks for it.
+fn prepare_upgrade(
+    session: &Session,
+    signer: &Signing,
+    flags: &Dev,
+    object: &Address,
+    module: &[u8],
+) -> Result<Digest, Failure> {
+    let preview = preview::confirm_upgrade(session, object, module, flags.yes)?;
+    publish::prepare_upgrade(session, signer, (object, module), &preview, (None, is_play_money(session)))
+}
+
 /// The object's site. Its workbench gets the genesis hash as a pin, unless that may be the endpoint's word. `is_own`: whether this
 /// command has started the network.
 fn site(session: &Session, signer: &Signing, flags: &Dev, object: Address, is_own: bool) -> Result<Arc<Site>, Failure> {
@@ -128,7 +140,7 @@ fn site(session: &Session, signer: &Signing, flags: &Dev, object: Address, is_ow
     Ok(Site::new(&flags.folder, (!flags.shared_origin).then_some(&identity), workbench, owner))
 }
 
-/// Whether deposits need no question, because a faucet hands the money out. The endpoint could invent a faucet, but not the network's number,
+/// Whether purchases need no question, because a faucet hands the money out. The endpoint could invent a faucet, but not the network's number,
 /// which is part of all that is signed.
 fn is_play_money(session: &Session) -> bool {
     let kind = smt_types::NetworkKind::of_number(smt_types::NetworkId(session.info.network));
@@ -143,7 +155,7 @@ fn take_money(session: &Session, signer: &Signing) -> Result<(), Failure> {
     let address = AddressText(session.show(&signer.key.public().address()));
     let account = session.remote.call::<methods::GetAccount>(&ByAddress { address: address.clone() });
     if !account.is_ok_and(|account| account.balance.0 > faucet.amount_max.0 / 2) {
-        say(&format!("Taking {} from the faucet, for deposits and fees.", faucet.amount_max));
+        say(&format!("Taking {} from the faucet, for deposits, gas and fees.", faucet.amount_max));
         let (amount, wait, timeout_ms) = (Some(faucet.amount_max), Some(WaitFor::Credited), Some(TIMEOUT_MS_MAX));
         session.remote.call_faucet(&Faucet { address, amount, wait, timeout_ms })?;
     }
@@ -187,8 +199,7 @@ fn connect(remote: Remote, choice: &Choice, flags: &Dev) -> Result<(Session, Opt
 /// The folder's object, upgraded to the program; a new one if there is none in this network, or if the program does not fit it.
 fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Result<(Address, Digest), Failure> {
     let path = flags.folder.join("target/smt-object.json");
-    publish::provide(session, signer, (Some(module), 0), (None, is_play_money(session)))?;
-    let program = publish::upload(session, signer, module)?;
+    let program = program_hash(module);
     let genesis_hash = hex::encode(session.info.genesis_hash.0);
     let remembered = std::fs::read(&path).ok().and_then(|bytes| serde_json::from_slice::<Remembered>(&bytes).ok());
     let remembered = remembered.filter(|remembered| remembered.genesis_hash == genesis_hash && !flags.fresh);
@@ -203,8 +214,8 @@ fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Res
         if known.info.program.as_ref().is_some_and(|running| running.0 == program.0) {
             return Ok((known.address, program));
         }
-        let confirmed = preview::confirm_upgrade(session, &known.address, module, flags.yes);
-        match confirmed.and_then(|()| publish::upgrade(session, signer, &known.address, program)) {
+        let prepared = prepare_upgrade(session, signer, flags, &known.address, module);
+        match prepared.and_then(|_| publish::upgrade(session, signer, &known.address, program)) {
             Ok(()) => return Ok((known.address, program)),
             // A new object would take the place of the one whose entries the user wants to keep, or that can be upgraded later.
             Err(failure) if failure.kind == preview::KEPT || failure.exit == Exit::Unfinished => return Err(failure),
@@ -214,8 +225,8 @@ fn start(session: &Session, signer: &Signing, flags: &Dev, module: &[u8]) -> Res
         }
     }
     let arguments = publish::init_arguments(session, module, &flags.arguments)?;
-    publish::provide(session, signer, (None, FIRST_UNITS), (None, is_play_money(session)))?;
-    let object = publish::create_object(session, signer, program, &arguments, FIRST_UNITS)?;
+    let supplies = Supplies { units: FIRST_UNITS, gas: gas::first(session, None)? };
+    let object = publish::deploy(session, signer, (module, &arguments), supplies, (None, is_play_money(session)))?;
     let remembered = Remembered { genesis_hash, object: session.show(&object) };
     let text = serde_json::to_vec(&remembered).unwrap_or_default();
     let folder = flags.folder.join("target");

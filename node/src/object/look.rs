@@ -134,7 +134,9 @@ fn operation(session: &Session, object: &Known, record: &OperationRecord, show: 
         Origin::Reply => format!("reply{money}: {call} -> {outcome}"),
         _ => format!("{call}{money} -> {outcome}"),
     };
-    let mut lines = vec![format!("{}  {}  {what}", record.ordinal.0, record.caller.0)];
+    let payer = if record.payer.is_some() { " of the caller" } else { "" };
+    let gas = record.gas.map(|gas| format!("  ({gas} gas{payer})"));
+    let mut lines = vec![format!("{}  {}  {what}{}", record.ordinal.0, record.caller.0, gas.unwrap_or_default())];
     let log = record.log.iter().flatten().map(|line| format!("    {line}"));
     let events = record.events.iter().flatten();
     let event = events.map(|event| {

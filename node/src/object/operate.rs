@@ -7,7 +7,7 @@ use crate::wallet::commands::signing_key;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, one_line, say};
 use smt_client::blocking::{Connection, SharedObject, block_on};
-use smt_client::{Error, Key, OpenCall, Outcome};
+use smt_client::{Error, Key, OpenCall, Outcome, Simulation};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
 use smt_types::{Address, Digest};
@@ -39,7 +39,7 @@ pub(super) struct Signing {
     pub(super) key: SecretKey,
     /// The wallet whose journal records the key's payments.
     pub(super) wallet_dir: PathBuf,
-    /// For the key for objects alone, which may have no money: the passphrase of the wallet's key that then pays for its storage.
+    /// For the key for objects alone, which may have no money: the passphrase of the wallet's key that then pays for its storage and gas.
     pub(super) sponsor: Option<PassphraseSource>,
     connection: Connection,
     hrp: Hrp,
@@ -88,6 +88,11 @@ impl Signing {
         Ok(Signing { key, wallet_dir: dir, sponsor, connection, hrp, name, announced: Once::new() })
     }
 
+    /// The same key, but its own gas pays for its calls.
+    pub(super) fn with_own_gas(self) -> Signing {
+        Signing { connection: self.connection.with_own_gas(), ..self }
+    }
+
     /// Tells the user that the command signs, once. The key for objects needs no passphrase, so nothing else would show it.
     pub(super) fn announce(&self, what: &str) {
         self.announced.call_once(|| say(&format!("Signing {} with {}.", one_line(what), self.name)));
@@ -112,6 +117,16 @@ impl Signing {
             SharedObject::new(&connection, object, Some(&self.signer())).operate(method, arguments)
         };
         outcome.map_err(|error| self.explain(error))
+    }
+
+    /// What a call of this key would answer and cost, by the node's word.
+    pub(super) fn simulate(
+        &self,
+        (object, method, arguments): (Address, u32, &[u8]),
+    ) -> Result<Simulation<Vec<u8>>, Failure> {
+        let (connection, object) = (self.connection.with_timeout(PATIENCE), smt_client::Address::new(self.hrp, object));
+        let object = smt_client::SharedObject::new(connection.as_async(), object, Some(&self.signer()));
+        block_on(object.simulate_cbor(method, arguments)).map_err(failure)
     }
 
     /// Publishes a program at a registry, unless it is published already.

@@ -1,8 +1,10 @@
 //! Publishes the program of the shielded pool, creates a pool and seals it.
 
 use super::cli::Signer;
+use super::gas::set_rates;
 use super::operate::Signing;
-use super::publish::{create_object, provide, upload};
+use super::publish::deploy;
+use super::purchase::{Purchase, Supplies};
 use super::registry::{bytes, call};
 use super::session::Session;
 use crate::wallet::choice::Choice;
@@ -13,8 +15,9 @@ use smt_api::wire::Decimal;
 use smt_base::output::{Failure, say};
 use smt_genesis::shape::FAUCET_MAX;
 use smt_ledger::objects::RegistryMethod;
-use smt_pool::PROGRAM;
-use smt_private::{Node, PoolKey};
+use smt_pool::{FIRST_GAS, GUESTS_RATE, PROGRAM};
+use smt_private::{Node, PoolKey, development};
+use smt_types::gas::{LEAST_GAS, Rates};
 use smt_types::{Address, Amount};
 
 /// Creates a sealed pool in the node's shard. Without flags it is that of a development network, which costs the user nothing.
@@ -37,14 +40,25 @@ pub fn create_pool(
     };
     let unit_price = session.quota(&signer.key.public().address())?.price;
     let arguments = key.pool_arguments(node, unit_price.map(|price| Amount(price.0)))?;
-    let question = "A pool is sealed, so it keeps its program and its storage for ever. Create it?";
-    provide(session, &signer, (Some(PROGRAM), units), (Some(question), yes))?;
-    let pool = create_object(session, &signer, upload(session, &signer, PROGRAM)?, &arguments, units)?;
+    let question = "A pool is sealed, so it keeps its program, its storage and its gas for ever. Create it?";
+    let supplies = Supplies { units, gas: FIRST_GAS };
+    let pool = deploy(session, &signer, (PROGRAM, &arguments), supplies, (Some(question), yes))?;
+    if flags.is_none() && session.prices().is_some() {
+        fund_listing(session, &signer, node)?;
+    }
     say(&format!("Sealing {}.", session.show(&pool)));
+    set_rates(session, &signer, &pool, Rates { member: 0, guests: GUESTS_RATE })?;
     call(session, &signer, RegistryMethod::Seal, &(bytes(&pool.0),)).map(|_| pool)
 }
 
-/// A key for this pool alone, with the faucet's money if storage has a price.
+/// Buys the built-in table enough gas for the call that lists a development network's pool.
+fn fund_listing(session: &Session, signer: &Signing, node: &Node) -> Result<(), Failure> {
+    let mut purchase = Purchase::new(development::table(node));
+    purchase.gas = Some(session.price_of_gas(2 * LEAST_GAS)?);
+    purchase.make(session, signer, (None, true))?.map_or(Ok(()), |payment| payment.note())
+}
+
+/// A key for this pool alone, with the faucet's money if the network has prices.
 fn funded_by_faucet(session: &Session, node: &Node) -> Result<Signing, Failure> {
     let mut signer = Signing::of(node.dir(), session, &Signer::default())?;
     signer.sponsor = None;

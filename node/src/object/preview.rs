@@ -10,13 +10,17 @@ use smt_api::methods;
 use smt_api::schema::ObjectStateQuery;
 use smt_api::wire::{AddressText, HexBytes};
 use smt_base::output::{Exit, Failure, lines, one_line, say};
-use smt_ledger::objects::{Description, Field, Rehearsal, rehearse, row_cost};
+use smt_ledger::objects::{Description, Field, MAX_FUEL, Rehearsal, rehearse, row_cost};
+use smt_types::gas::{BYTE_GAS, CALL_GAS};
 use smt_types::{Address, Rules};
 use std::collections::BTreeMap;
 use std::time::SystemTime;
 
 /// The kind of failure if the user has not agreed to an upgrade.
 pub(super) const KEPT: &str = "not_confirmed";
+
+/// The most fuel of an entry of the log during an upgrade, which has four steps.
+const ENTRY_GAS: u64 = 4 * MAX_FUEL;
 
 type State = BTreeMap<Vec<u8>, Vec<u8>>;
 
@@ -30,30 +34,38 @@ pub(super) struct Preview {
     deletes: bool,
     /// What it needs meanwhile: for the saved state, and for all entries that it writes.
     pub(super) growth_bytes: u64,
+    /// The gas with which its conversion surely ends. 0 if it has none.
+    pub(super) gas: u64,
 }
 
 /// Tries an upgrade out, and names what changes for old clients. If it would delete entries, names them and asks, unless the user has said `--yes`.
-pub(super) fn confirm_upgrade(session: &Session, object: &Address, module: &[u8], yes: bool) -> Result<(), Failure> {
+pub(super) fn confirm_upgrade(
+    session: &Session,
+    object: &Address,
+    module: &[u8],
+    yes: bool,
+) -> Result<Preview, Failure> {
     let preview = upgrade(session, object, module)?;
     if !preview.deletes {
-        say(&lines(preview.remarks));
-        return Ok(());
+        say(&lines(preview.remarks.clone()));
+        return Ok(preview);
     }
     say(&preview.text);
     confirm("Upgrade the object, and delete these entries for ever?", yes).map_err(|_| {
         let text = "the object keeps its program and its entries. Put the field back, or run the command with --yes to delete them";
         Failure::text(Exit::Failed, KEPT, text)
-    })
+    })?;
+    Ok(preview)
 }
 
-/// Names what an object stores, and asks whether to delete it, unless the user has said `--yes`.
-pub(super) fn confirm_removal(session: &Session, object: &Address, yes: bool) -> Result<(), Failure> {
+/// Names what an object stores, and returns the question whether to delete it.
+pub(super) fn removal(session: &Session, object: &Address) -> Result<String, Failure> {
     let address = session.show(object);
     let (Known { description, .. }, _) = session.verified(&address, PATIENCE)?;
     let (before, nothing) = (state(session, object)?, State::new());
     let fields = description.state.iter().map(|field| loss(field, lost(field, [&before, &nothing])));
     say(&lines([format!("Removing this {} deletes all its state.", description.name)].into_iter().chain(fields)));
-    confirm(&format!("Delete {address} for ever?"), yes)
+    Ok(format!("Delete {address} for ever?"))
 }
 
 /// Upgrades a copy of an object's state, as the network would.
@@ -100,11 +112,15 @@ pub(super) fn upgrade(session: &Session, object: &Address, module: &[u8]) -> Res
     let saved = new.converts(&old).then_some(&before).into_iter().flatten();
     let written = after.iter().filter(|(key, value)| before.get(*key) != Some(*value));
     let cost = |(key, value): (&Vec<u8>, &Vec<u8>)| row_cost(object.0.len().saturating_add(key.len()), value.len());
+    let growth_bytes: u64 = saved.chain(written).map(cost).sum();
+    // The rows are written, and later the saved ones are deleted. Each step starts only with `CALL_GAS`.
+    let gas = entries.saturating_mul(ENTRY_GAS).saturating_add(growth_bytes.saturating_mul(2 * BYTE_GAS));
     Ok(Preview {
         text: lines(text),
         remarks: new.remarks(&old),
         deletes: losses.iter().any(|(_, count)| *count > 0),
-        growth_bytes: saved.chain(written).map(cost).sum(),
+        growth_bytes,
+        gas: if new.converts(&old) { gas.saturating_add(CALL_GAS) } else { 0 },
     })
 }
 

@@ -1,12 +1,13 @@
 //! Uploads programs, creates objects and upgrades them.
 
 use super::build::described;
-use super::cli::{Create, Publish};
+use super::cli::{Create, FirstSupplies, Publish};
+use super::gas;
 use super::operate::{PATIENCE, Signing};
-use super::preview;
+use super::preview::{self, Preview};
 use super::program::description_of;
-use super::purchase::{Purchase, units};
-use super::registry::{CALLS, bytes, call, check_owner, confirm};
+use super::purchase::{Supplies, provide, units};
+use super::registry::{CALLS, bytes, call, check_owner};
 use super::session::{Known, Session, usage};
 use super::values;
 use serde_json::json;
@@ -16,6 +17,7 @@ use smt_ledger::objects::{
     MAX_MODULE_BYTES, NO_ARGUMENTS, Plain, RegistryMethod, Type, program_cost, program_hash, units_for,
 };
 use smt_types::address::Hrp;
+use smt_types::gas::LEAST_GAS;
 use smt_types::{Address, Digest};
 use std::time::{Duration, Instant};
 
@@ -32,10 +34,7 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
         durable::read(&flags.program, MAX_MODULE_BYTES).map_err(|error| Failure::file(&flags.program, &error))?
     };
     let Some(object) = &flags.upgrade else {
-        let arguments = init_arguments(session, &module, &flags.arguments)?;
-        provide(session, signer, (Some(&module), flags.quota.units), (None, flags.yes))?;
-        let program = upload(session, signer, &module)?;
-        return Ok(created(session, &create_object(session, signer, program, &arguments, flags.quota.units)?, program));
+        return create_from(session, signer, (&module, &flags.arguments), &flags.supplies, flags.yes);
     };
     let object = session.find(object)?;
     check_owner(session, signer, &object)?;
@@ -44,11 +43,13 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
     }
     let preview = preview::upgrade(session, &object.address, &module)?;
     say(&preview.text);
-    let quota = session.quota(&object.address)?;
-    let missing = units_for(quota.used_bytes.0.saturating_add(preview.growth_bytes)).saturating_sub(quota.units);
-    provide(session, signer, (Some(&module), missing), (Some("Upgrade the object?"), flags.yes))?;
-    let program = upload(session, signer, &module)?;
-    assign(session, signer, &object.address, missing)?;
+    let program = prepare_upgrade(
+        session,
+        signer,
+        (&object.address, &module),
+        &preview,
+        (Some("Upgrade the object?"), flags.yes),
+    )?;
     upgrade(session, signer, &object.address, program)?;
     let address = session.show(&object.address);
     Ok(Report::new(
@@ -57,58 +58,71 @@ pub(super) fn run(session: &Session, signer: &Signing, flags: &Publish) -> Resul
     ))
 }
 
-/// Says what storage a command needs, asks, and buys what the key lacks. `module`: what it publishes; `object_units`: what it passes on to an object.
-/// `question` is asked even if there is nothing to pay.
-pub(super) fn provide(
+/// Publishes a program for an upgrade, and gives the object the storage and the gas that it lacks for that.
+pub(super) fn prepare_upgrade(
     session: &Session,
     signer: &Signing,
-    (module, object_units): (Option<&[u8]>, u32),
-    (question, yes): (Option<&str>, bool),
-) -> Result<(), Failure> {
-    let mut purchase = None;
+    (object, module): (&Address, &[u8]),
+    preview: &Preview,
+    ask: (Option<&str>, bool),
+) -> Result<Digest, Failure> {
+    let (new, program_bytes) = standing(session, signer, module)?;
+    let mut supplies = Supplies::default();
     if session.prices().is_some() {
-        let new = module.filter(|module| !is_published(session, program_hash(module)));
-        let program_bytes = new.map_or(0, |module| program_cost(module.len()));
-        let needs = [("program", units_for(program_bytes)), ("object", object_units)];
-        for (what, count) in needs.into_iter().filter(|(_, count)| *count > 0) {
-            say(&format!("The {what} takes {} of storage.", units(count)));
-        }
-        purchase = Purchase::quote_for_key(session, signer, program_bytes, object_units)?;
+        session.check_shard(object)?;
+        let (quota, balance) = (session.quota(object)?, session.gas(object)?.balance.0);
+        let needed = quota.used_bytes.0.saturating_add(preview.growth_bytes).saturating_add(program_bytes);
+        supplies.units = units_for(needed).saturating_sub(quota.units);
+        supplies.gas = if balance < preview.gas { preview.gas.saturating_sub(balance).max(LEAST_GAS) } else { 0 };
     }
-    let pay = purchase.as_ref().map(|purchase| format!("Lock {}?", purchase.deposit));
-    let questions: Vec<&str> = question.into_iter().chain(pay.as_deref()).collect();
-    confirm(&questions.join(" "), yes || questions.is_empty())?;
-    purchase.map_or(Ok(()), |purchase| purchase.make(session, signer))
+    provide(session, signer, (new, supplies), ask)?;
+    upload(session, signer, new)?;
+    supplies.pass_on(session, signer, object).map(|()| program_hash(module))
 }
 
-fn is_published(session: &Session, program: Digest) -> bool {
-    session.registry().and_then(|registry| session.module(program, &registry)).is_ok()
-}
-
-/// Moves units from the signer's quota to an object's, on a network with prices.
-fn assign(session: &Session, signer: &Signing, object: &Address, count: u32) -> Result<(), Failure> {
-    if count > 0 && session.prices().is_some() {
-        call(session, signer, RegistryMethod::Assign, &(bytes(&object.0), count))?;
-    }
-    Ok(())
-}
-
-/// Publishes a program, unless it is published already.
-pub(super) fn upload(session: &Session, signer: &Signing, module: &[u8]) -> Result<Digest, Failure> {
+/// The module if the signer has to publish it. And the bytes of an object's quota that it takes, because it is not the signer's program.
+fn standing<'a>(session: &Session, signer: &Signing, module: &'a [u8]) -> Result<(Option<&'a [u8]>, u64), Failure> {
     let program = program_hash(module);
-    if is_published(session, program) {
-        return Ok(program);
+    if session.module(program, &session.registry()?).is_err() {
+        return Ok((Some(module), 0));
     }
+    if session.prices().is_none() || session.quota(&signer.key.public().address())?.programs.contains(&program.into()) {
+        return Ok((None, 0));
+    }
+    let program_bytes = program_cost(module.len());
+    let size = units(units_for(program_bytes));
+    say(&format!("Another key has published this program, so the object pays for it with {size} of its storage."));
+    Ok((None, program_bytes))
+}
+
+fn upload(session: &Session, signer: &Signing, module: Option<&[u8]>) -> Result<(), Failure> {
+    let Some(module) = module else { return Ok(()) };
     signer.announce(CALLS);
-    signer.publish(&session.registry()?, module)
+    signer.publish(&session.registry()?, module).map(drop)
 }
 
 /// Creates another object of a published program.
 pub(super) fn create(session: &Session, signer: &Signing, flags: &Create) -> Result<Report, Failure> {
     let program = Digest::from_hex(&flags.program).ok_or_else(|| usage("a program is named by 64 hex digits"))?;
-    let arguments = init_arguments(session, &session.module(program, &session.registry()?)?, &flags.arguments)?;
-    provide(session, signer, (None, flags.quota.units), (None, flags.yes))?;
-    Ok(created(session, &create_object(session, signer, program, &arguments, flags.quota.units)?, program))
+    let module = session.module(program, &session.registry()?)?;
+    create_from(session, signer, (&module, &flags.arguments), &flags.supplies, flags.yes)
+}
+
+/// Creates an object as the flags say, and reports it with what its gas will pay for.
+fn create_from(
+    session: &Session,
+    signer: &Signing,
+    (module, arguments): (&[u8], &[String]),
+    FirstSupplies { units, gas }: &FirstSupplies,
+    yes: bool,
+) -> Result<Report, Failure> {
+    let arguments = init_arguments(session, module, arguments)?;
+    let supplies = Supplies { units: *units, gas: gas::first(session, *gas)? };
+    let object = deploy(session, signer, (module, &arguments), supplies, (None, yes))?;
+    let (address, program) = (session.show(&object), program_hash(module).to_string());
+    let (gas_lines, gas) = gas::summary(session, &object);
+    let lines = [("object", address.clone()), ("program", program.clone())].into_iter().chain(gas_lines);
+    Ok(Report::new(gas::labelled(lines), json!({ "object": address, "program": program, "gas": gas })))
 }
 
 /// Checks a module and encodes the arguments of its `init`, before any money is locked for it.
@@ -122,20 +136,19 @@ pub(super) fn init_arguments(session: &Session, module: &[u8], given: &[String])
         .map_err(|why| usage(format!("{why}. The arguments of `init` follow the program's folder, file or hash")))
 }
 
-fn created(session: &Session, object: &Address, program: Digest) -> Report {
-    let address = session.show(object);
-    let human = format!("object   {address}\nprogram  {program}");
-    Report::new(human, json!({ "object": address, "program": program.to_string() }))
-}
-
-/// Creates an object with so many units from the signer's quota.
-pub(super) fn create_object(
+/// Buys what is missing, publishes a program unless it is published, and creates an object with these supplies. If the object has to pay
+/// for its program, it gets the units for that too.
+pub(super) fn deploy(
     session: &Session,
     signer: &Signing,
-    program: Digest,
-    arguments: &[u8],
-    count: u32,
+    (module, arguments): (&[u8], &[u8]),
+    mut supplies: Supplies,
+    ask: (Option<&str>, bool),
 ) -> Result<Address, Failure> {
+    let ((new, program_bytes), program) = (standing(session, signer, module)?, program_hash(module));
+    supplies.units = supplies.units.saturating_add(units_for(program_bytes));
+    provide(session, signer, (new, supplies), ask)?;
+    upload(session, signer, new)?;
     let mut values = vec![bytes(&program.0), bytes(arguments)];
     values.extend(session.near.map(|near| bytes(&near.0)));
     let answer = call(session, signer, RegistryMethod::Create, &values);
@@ -152,8 +165,14 @@ pub(super) fn create_object(
     }
     // `create` has moved those that `init` has filled.
     let moved = session.prices().and_then(|_| session.quota(&object).ok()).map_or(1, |quota| quota.units);
-    if let Err(failure) = assign(session, signer, &object, count.saturating_sub(moved)) {
-        say(&format!("The object may have no storage to spare; `object fund` buys more: {}", failure.message));
+    supplies.units = supplies.units.saturating_sub(moved);
+    // Repeating the command would create a second object, so it does not fail.
+    if let Err(failure) = supplies.pass_on(session, signer, &object) {
+        say(&format!(
+            "The object may lack storage and gas, which your key has kept. `object fund` buys more, and `object release` pays back \
+             your key's: {}",
+            failure.message
+        ));
     }
     Ok(object)
 }

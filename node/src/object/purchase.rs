@@ -1,19 +1,28 @@
-//! Buys storage.
+//! Buys storage and gas.
 //!
-//! Nothing is bought twice. The payment goes through the wallet's journal, so a repeated command continues it. And its memo names the size
-//! that the quota is to have, so the registry would return a second payment.
+//! Nothing is bought twice. The payments go through the wallet's journal, so a repeated command continues them. What a command passes on
+//! to an object is first bought for the signer's key, where a repeated command finds it. And the memo for storage names the size that the
+//! quota is to have, so the registry would return a second payment.
 
 use super::operate::{PATIENCE, Signing};
+use super::registry::{bytes, call, confirm};
 use super::session::{Session, usage};
 use crate::wallet::commands::{balance_of, only_key, pay, signing_key};
 use smt_api::error::ErrorKind;
-use smt_base::output::{Exit, Failure, say};
+use smt_base::output::{Exit, Failure, Reported, say};
 use smt_client::send::Request;
-use smt_ledger::objects::{MAX_MEMO_UNITS, funding_memo, price_of, units_for};
+use smt_ledger::objects::{MAX_MEMO_UNITS, RegistryMethod, funding_memo, gas_memo, price_of, program_cost, units_for};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
+use smt_types::gas::{CALL_GAS, LEAST_GAS};
 use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Amount};
+
+/// The gas that a key needs for the calls of one command, apart from an upload. Even the last call is accepted only with `CALL_GAS`.
+const COMMAND_GAS: u64 = CALL_GAS + 16_000_000;
+
+/// The gas of uploading and compiling a module, for each of its bytes, rounded up.
+const MODULE_BYTE_GAS: u64 = 200;
 
 /// Units with their size, for people.
 pub(super) fn units(count: u32) -> String {
@@ -21,24 +30,90 @@ pub(super) fn units(count: u32) -> String {
     format!("{count} {} ({kib} KiB)", if count == 1 { "unit" } else { "units" })
 }
 
-/// The units that a quota lacks, and their price.
+/// What a key passes on to an object.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Supplies {
+    pub(super) units: u32,
+    pub(super) gas: u64,
+}
+
+impl Supplies {
+    /// Moves them from the signer's key to an object, on a network with prices.
+    pub(super) fn pass_on(self, session: &Session, signer: &Signing, object: &Address) -> Result<(), Failure> {
+        for (method, count) in [(RegistryMethod::Assign, self.units.into()), (RegistryMethod::GiveGas, self.gas)] {
+            if count > 0 && session.prices().is_some() {
+                call(session, signer, method, &(bytes(&object.0), count))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Says what a command needs, asks, and buys what the signer's key lacks: the gas for its own calls, the storage of a module that it will
+/// `upload`, and the `supplies` for an object. `question` is asked even if there is nothing to pay.
+pub(super) fn provide(
+    session: &Session,
+    signer: &Signing,
+    (upload, supplies): (Option<&[u8]>, Supplies),
+    (question, yes): (Option<&str>, bool),
+) -> Result<(), Failure> {
+    let key = signer.key.public().address();
+    let (mut purchase, mut needed) = (Purchase::new(key), 0);
+    if session.prices().is_some() {
+        let program_bytes = upload.map_or(0, |module| program_cost(module.len()));
+        let needs = [("program", units_for(program_bytes)), ("object", supplies.units)];
+        for (what, count) in needs.into_iter().filter(|(_, count)| *count > 0) {
+            say(&format!("The {what} takes {} of storage.", units(count)));
+        }
+        if supplies.gas > 0 {
+            say(&format!("The object gets {} gas.", supplies.gas));
+        }
+        let own = units_for(session.quota(&key)?.used_bytes.0.saturating_add(program_bytes));
+        purchase.add_storage(session, own.saturating_add(supplies.units))?;
+
+        let module_gas = upload.map_or(0, |module| (module.len() as u64).saturating_mul(MODULE_BYTE_GAS));
+        needed = COMMAND_GAS.saturating_add(module_gas).saturating_add(supplies.gas);
+        if let Some(missing @ 1..) = needed.checked_sub(session.gas(&key)?.balance.0) {
+            say("Your key needs gas for its own calls. `object release --gas` pays back what they leave.");
+            // The surplus spares the next commands a payment.
+            purchase.add_gas(session, session.price_of_gas(missing.saturating_add(CALL_GAS))?)?;
+        }
+    }
+    purchase.make(session, signer, (question, yes))?.map_or(Ok(()), |payment| payment.note())?;
+    // The journal may have had an equal payment of an interrupted command, whose gas has been used since.
+    if purchase.gas.is_some() && session.gas(&key)?.balance.0 < needed {
+        let text = "the key still has too little gas. Repeat the command to buy what is missing";
+        return Err(Failure::text(Exit::Unfinished, "not_funded", text));
+    }
+    Ok(())
+}
+
+/// The same for a command that only makes calls with the key's own gas.
+pub(super) fn provide_gas(session: &Session, signer: &Signing, ask: (Option<&str>, bool)) -> Result<(), Failure> {
+    provide(session, signer, (None, Supplies::default()), ask)
+}
+
+/// The payments that buy storage and gas for a key or an object.
 #[derive(Debug)]
 pub(super) struct Purchase {
     holder: Address,
-    /// The units that the quota has afterwards.
-    target: u32,
-    pub(super) deposit: Amount,
-    fee: Amount,
+    /// The deposit, and the units that the quota has afterwards.
+    pub(super) storage: Option<(Amount, u32)>,
+    /// The amount that is spent on gas.
+    pub(super) gas: Option<Amount>,
 }
 
 impl Purchase {
-    /// Says what it takes to give a quota `target` units. `None` if it has them, or if storage is free.
-    pub(super) fn quote(session: &Session, holder: Address, target: u32) -> Result<Option<Purchase>, Failure> {
-        let Some(prices) = session.prices() else { return Ok(None) };
-        let quota = session.quota(&holder)?;
+    pub(super) fn new(holder: Address) -> Purchase {
+        Purchase { holder, storage: None, gas: None }
+    }
+
+    /// Adds the units that the quota lacks of `target`, and tells the user their price.
+    pub(super) fn add_storage(&mut self, session: &Session, target: u32) -> Result<(), Failure> {
+        let (prices, quota) = (session.need_prices()?, session.quota(&self.holder)?);
         let missing = target.saturating_sub(quota.units);
         if missing == 0 {
-            return Ok(None);
+            return Ok(());
         }
         let deposit = price_of(&prices, quota.units_in_use, missing).ok_or_else(|| {
             let left = prices.units_max.saturating_sub(quota.units_in_use);
@@ -56,81 +131,94 @@ impl Purchase {
             units(missing),
             prices.fee
         ));
-        Ok(Some(Purchase { holder, target, deposit, fee: prices.fee }))
-    }
-
-    /// The same for the signer's key: it needs `program_bytes` more, and `object_units` to pass on to an object.
-    pub(super) fn quote_for_key(
-        session: &Session,
-        signer: &Signing,
-        program_bytes: u64,
-        object_units: u32,
-    ) -> Result<Option<Purchase>, Failure> {
-        if session.prices().is_none() {
-            return Ok(None);
-        }
-        let key = signer.key.public().address();
-        // A key without a unit of its own could not call the registry again.
-        let own = units_for(session.quota(&key)?.used_bytes.0.saturating_add(program_bytes)).max(1);
-        let purchase = Purchase::quote(session, key, own.saturating_add(object_units))?;
-        if purchase.is_none() {
-            say("Your key's quota has enough free units, so this locks no more money.");
-        }
-        Ok(purchase)
-    }
-
-    /// Pays with the signer's key or its sponsor, and waits for the registry's answer.
-    pub(super) fn make(&self, session: &Session, signer: &Signing) -> Result<(), Failure> {
-        // Computed here, so that a node cannot name another payee.
-        let inside = if self.holder.is_object() { self.holder } else { session.registry()? };
-        let payee = session.registry_for(&inside);
-        let memo = funding_memo(&self.holder, Some(self.target)).into_bytes();
-        let request = Request::new(payee, self.deposit, memo);
-        let (network, sponsor) = (session.pinned()?, self.sponsor(session, signer)?);
-        let reported = match pay(network, &session.remote, sponsor.as_ref().unwrap_or(&signer.key), &request, PATIENCE)
-        {
-            Ok((paid, _)) => paid.reported,
-            // Somebody else has bought the units meanwhile, and the registry returns the deposit.
-            Err(mut refused) if refused.kind == "already_funded" => refused.reported.take(),
-            Err(failure) => return Err(self.explain(session, signer, failure)),
-        };
-        reported.map_or(Ok(()), |payment| payment.note())?;
-        if session.quota(&self.holder)?.units < self.target {
-            let text =
-                "the price has risen, so the deposit has bought fewer units. Repeat the command to buy what is missing";
-            return Err(Failure::text(Exit::Unfinished, "not_funded", text));
-        }
+        self.storage = Some((deposit, target));
         Ok(())
     }
 
-    /// The wallet's only key, if the user has named no key and only that one can pay.
-    fn sponsor(&self, session: &Session, signer: &Signing) -> Result<Option<SecretKey>, Failure> {
-        let Some(passphrase) = &signer.sponsor else { return Ok(None) };
-        let Ok(own) = only_key(&signer.wallet_dir) else { return Ok(None) };
-        let cost = self.deposit.checked_add(self.fee);
-        let can_pay = |address: &Address| {
-            balance_of(&session.remote, &session.show(address))
-                .map(|balance| cost.is_some_and(|cost| balance >= cost.0))
-        };
-        if can_pay(&signer.key.public().address())? || !can_pay(&own.address)? {
+    /// Adds gas for an amount, and tells the user how much that is.
+    pub(super) fn add_gas(&mut self, session: &Session, amount: Amount) -> Result<(), Failure> {
+        let gas = gas_for(session, amount, session.gas(&self.holder)?.balance.0)?;
+        say(&format!("Buying {gas} gas costs {amount}. The payment's fee is {}.", session.need_prices()?.fee));
+        self.gas = Some(amount);
+        Ok(())
+    }
+
+    /// Asks, pays with the signer's key or its sponsor, and waits for the registry's answers. Until the caller notes the payment for gas
+    /// that this returns, an equal purchase continues that payment.
+    pub(super) fn make(
+        &self,
+        session: &Session,
+        signer: &Signing,
+        (question, yes): (Option<&str>, bool),
+    ) -> Result<Option<Box<dyn Reported>>, Failure> {
+        let fee = session.prices().map_or(0, |prices| prices.fee.0);
+        let amounts = self.storage.map(|(deposit, _)| deposit).into_iter().chain(self.gas);
+        let total = amounts.map(|amount| amount.0.saturating_add(fee)).fold(0, u64::saturating_add);
+        let offer = (total > 0).then(|| format!("Pay {total} in all?"));
+        let questions: Vec<&str> = question.into_iter().chain(offer.as_deref()).collect();
+        confirm(&questions.join(" "), yes || questions.is_empty())?;
+        if total == 0 {
             return Ok(None);
         }
-        say(&format!("Your wallet's key {} pays.", own.name));
-        signing_key(&signer.wallet_dir, Some(&own.name), None, passphrase).map(Some)
+        // Computed here, so that a node cannot name another payee.
+        let payee = if self.holder.is_object() { session.registry_for(&self.holder) } else { session.registry()? };
+        let (network, sponsor) = (session.pinned()?, sponsor(session, signer, total)?);
+        let buy = |amount, memo: String| {
+            let request = Request::new(payee, amount, memo.into_bytes());
+            match pay(network, &session.remote, sponsor.as_ref().unwrap_or(&signer.key), &request, PATIENCE) {
+                Ok((paid, _)) => Ok(paid.reported),
+                // Somebody else has bought the units meanwhile, and the registry returns the deposit.
+                Err(mut refused) if refused.kind == "already_funded" => Ok(refused.reported.take()),
+                Err(failure) => Err(self.explain(session, signer, total, failure)),
+            }
+        };
+        if let Some((deposit, target)) = self.storage {
+            buy(deposit, funding_memo(&self.holder, Some(target)))?.map_or(Ok(()), |payment| payment.note())?;
+            if session.quota(&self.holder)?.units < target {
+                let text = "the price has risen, so the deposit has bought fewer units. Repeat the command to buy what is missing";
+                return Err(Failure::text(Exit::Unfinished, "not_funded", text));
+            }
+        }
+        self.gas.map_or(Ok(None), |amount| buy(amount, gas_memo(&self.holder)))
     }
 
     /// Says what to do if the key lacks money.
-    fn explain(&self, session: &Session, signer: &Signing, failure: Failure) -> Failure {
+    fn explain(&self, session: &Session, signer: &Signing, total: u64, failure: Failure) -> Failure {
         if ![ErrorKind::InsufficientFunds, ErrorKind::UnknownAccount].iter().any(|kind| failure.kind == kind.word()) {
             return failure;
         }
-        let Purchase { holder, target, deposit, fee } = self;
-        let (key, holder) = (session.show(&signer.key.public().address()), session.show(holder));
+        let (key, holder) = (session.show(&signer.key.public().address()), session.show(&self.holder));
         let faucet = if session.hrp == Hrp::Main { String::new() } else { format!(" (smt-node wallet faucet {key})") };
+        let units = self.storage.map(|(_, target)| format!(" --units {target}")).unwrap_or_default();
+        let gas = self.gas.map(|amount| format!(" --gas {amount}")).unwrap_or_default();
         let text = format!(
-            "the key {key} has too little money for a deposit of {deposit} and a fee of {fee}. Send it money{faucet}, sign with another key \
-             (--from NAME), or let somebody else pay: smt-node object fund {holder} --units {target} --from NAME"
+            "the key {key} has too little money to pay {total}. Send it money{faucet}, sign with another key (--from NAME), or let \
+             somebody else pay: smt-node object fund {holder}{units}{gas} --from NAME"
         );
         Failure::text(Exit::Failed, ErrorKind::InsufficientFunds.word(), text)
     }
+}
+
+/// The gas that an amount buys, unless the registry would refuse to add so little to `balance`.
+pub(super) fn gas_for(session: &Session, amount: Amount, balance: u64) -> Result<u64, Failure> {
+    let gas = session.need_prices()?.gas_for(amount).ok_or_else(|| usage("no balance can hold so much gas"))?;
+    let least = LEAST_GAS.saturating_sub(balance).max(1);
+    if gas < least {
+        let price = session.price_of_gas(least)?;
+        return Err(usage(format!("--gas must be at least {price}, because a refill has to leave {LEAST_GAS} gas")));
+    }
+    Ok(gas)
+}
+
+/// The wallet's only key, if the user has named no key and only that one can pay `total`.
+fn sponsor(session: &Session, signer: &Signing, total: u64) -> Result<Option<SecretKey>, Failure> {
+    let Some(passphrase) = &signer.sponsor else { return Ok(None) };
+    let Ok(own) = only_key(&signer.wallet_dir) else { return Ok(None) };
+    let can_pay =
+        |address: &Address| balance_of(&session.remote, &session.show(address)).map(|balance| balance >= total);
+    if can_pay(&signer.key.public().address())? || !can_pay(&own.address)? {
+        return Ok(None);
+    }
+    say(&format!("Your wallet's key {} pays.", own.name));
+    signing_key(&signer.wallet_dir, Some(&own.name), None, passphrase).map(Some)
 }

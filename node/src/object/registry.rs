@@ -19,6 +19,17 @@ pub(super) fn call(
     call_at(session.registry()?, signer, method, arguments)
 }
 
+/// Calls a method that answers what it pays to the signer.
+pub(super) fn call_for_amount(
+    session: &Session,
+    signer: &Signing,
+    method: RegistryMethod,
+    arguments: &impl serde::Serialize,
+) -> Result<u64, Failure> {
+    let unreadable = |_| Failure::text(Exit::Failed, "protocol", "the registry has not answered an amount");
+    ciborium::from_reader(call(session, signer, method, arguments)?.as_slice()).map_err(unreadable)
+}
+
 pub(super) fn call_at(
     registry: Address,
     signer: &Signing,

@@ -6,7 +6,7 @@ use crate::wallet::choice::Choice;
 use crate::wallet::commands::contact;
 use serde_json::Value;
 use smt_api::error::ErrorKind;
-use smt_api::schema::{ByAddress, NodeInfo, ObjectInfo, ObjectQuery, QuotaInfo, ReadMode, ReadObject};
+use smt_api::schema::{ByAddress, GasInfo, NodeInfo, ObjectInfo, ObjectQuery, QuotaInfo, ReadMode, ReadObject};
 use smt_api::wire::{AddressText, HexBytes};
 use smt_api::{convert, methods};
 use smt_base::output::{Exit, Failure, one_line};
@@ -195,13 +195,36 @@ impl Session {
         Ok(values::read(&method.returns, &found.answer.0, self.hrp))
     }
 
-    /// `None` if storage is free.
+    /// `None` if storage and calls are free.
     pub(super) fn prices(&self) -> Option<Prices> {
         self.info.limits.prices.as_ref().map(|prices| Prices {
             fee: Amount(prices.fee.0),
             unit_price: Amount(prices.unit_price.0),
             units_max: prices.units_max,
         })
+    }
+
+    pub(super) fn need_prices(&self) -> Result<Prices, Failure> {
+        let text = "storage and calls are free on this network, so it has neither deposits nor gas";
+        self.prices().ok_or_else(|| Failure::text(Exit::Failed, "no_prices", text))
+    }
+
+    /// The amount that buys so much gas.
+    pub(super) fn price_of_gas(&self, gas: u64) -> Result<Amount, Failure> {
+        self.need_prices()?.price_of_gas(gas).ok_or_else(|| usage("no amount buys so much gas"))
+    }
+
+    /// Fails for an object of another shard. A node reports a key's quota and gas only in its own shard, and its registry knows no others.
+    pub(super) fn check_shard(&self, holder: &Address) -> Result<(), Failure> {
+        let shard = holder.shard(self.info.level);
+        if holder.is_object() && shard != self.shard()? {
+            return Err(usage(format!("the object is in shard {shard}: name a node of that shard with --rpc")));
+        }
+        Ok(())
+    }
+
+    pub(super) fn gas(&self, holder: &Address) -> Result<GasInfo, Failure> {
+        self.remote.call::<methods::GetGas>(&ByAddress { address: AddressText(self.show(holder)) })
     }
 
     pub(super) fn quota(&self, holder: &Address) -> Result<QuotaInfo, Failure> {

@@ -1,15 +1,15 @@
-//! `show`, `fund`, `release`, `remove` and sealing: the storage of objects and keys.
+//! `show`, `fund`, `release`, `remove` and sealing: the storage and the gas of objects and keys.
 
 use super::cli::{Fund, Release, Remove};
 use super::operate::Signing;
-use super::purchase::{Purchase, units};
-use super::registry::{bytes, call, check_owner, confirm};
+use super::purchase::{Purchase, provide_gas, units};
+use super::registry::{bytes, call, call_for_amount, check_owner};
 use super::session::{Session, usage};
-use super::{preview, replies};
-use serde_json::json;
+use super::{gas, preview, replies};
+use serde_json::{Value, json};
 use smt_api::error::ErrorKind;
 use smt_api::schema::{QUOTA_PROGRAMS_MAX, QuotaInfo, ScheduleError};
-use smt_base::output::{self, Exit, Failure, Report, say};
+use smt_base::output::{Exit, Failure, Report, say};
 use smt_ledger::objects::{RegistryMethod, units_for};
 use smt_types::{Address, Digest};
 use std::time::Duration;
@@ -34,9 +34,9 @@ fn free_units(quota: &QuotaInfo) -> u32 {
     quota.units.saturating_sub(units_for(quota.used_bytes.0))
 }
 
-fn need_prices(session: &Session) -> Result<(), Failure> {
-    let text = "storage is free on this network, so there is nothing to buy or release";
-    session.prices().map(drop).ok_or_else(|| Failure::text(Exit::Failed, "no_prices", text))
+/// Whether a key may have published a program. A quota lists only so many of them.
+pub(super) fn may_hold(quota: &QuotaInfo, program: Digest) -> bool {
+    quota.programs.contains(&program.into()) || quota.programs.len() >= QUOTA_PROGRAMS_MAX
 }
 
 pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failure> {
@@ -61,122 +61,153 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
     }
     lines
         .push(("storage", format!("{} of {} KiB", quota.used_bytes.0.div_ceil(1 << 10), quota.capacity_bytes.0 >> 10)));
+    let mut gas = Value::Null;
     if let Some(prices) = session.prices() {
         let price = quota.price.map_or("sold out".to_owned(), |price| format!("{} a unit", price.0));
         lines.push(("units", format!("{}, of which {} are free", quota.units, free_units(&quota))));
         lines.push(("deposit", quota.deposit.0.to_string()));
         lines.push(("price", format!("{price}; the shard has sold {} of {}", quota.units_in_use, prices.units_max)));
+        let (more, json) = gas::describe(session, holder, object.as_ref())?;
+        lines.extend(more);
+        gas = json;
     }
     lines.extend(quota.programs.iter().map(|program| ("program", program.to_string())));
-    let human = output::lines(lines.iter().map(|(name, value)| format!("{name:8} {value}")));
-    Ok(Report::new(human, json!({ "object": object.map(|object| object.info), "quota": quota })))
+    Ok(Report::new(
+        gas::labelled(lines),
+        json!({ "object": object.map(|object| object.info), "quota": quota, "gas": gas }),
+    ))
 }
 
 pub(super) fn fund(session: &Session, signer: &Signing, flags: &Fund) -> Result<Report, Failure> {
-    need_prices(session)?;
     let holder = holder_or_own(session, signer, flags.holder.as_deref())?;
     let object = holder.is_object().then(|| session.find(&session.show(&holder))).transpose()?;
-    if object.as_ref().is_some_and(|object| object.info.program.is_none()) {
-        return Err(usage("a built-in object has a fixed quota"));
-    }
-    if let Some(purchase) = Purchase::quote(session, holder, flags.units)? {
-        if object.is_some_and(|object| object.info.sealed) {
-            say("This object is sealed: nobody will ever get this deposit back.");
+    let mut purchase = Purchase::new(holder);
+    if let Some(target) = flags.units {
+        if object.as_ref().is_some_and(|object| object.info.program.is_none()) {
+            return Err(usage("a built-in object has a fixed quota"));
         }
-        confirm("Pay?", flags.yes)?;
-        purchase.make(session, signer)?;
-    } else {
-        say("Nothing was bought, because the quota is large enough already: --units is the total, not what to add.");
+        purchase.add_storage(session, target)?;
+        if purchase.storage.is_none() {
+            say("The quota is large enough already: --units is the total, not what to add.");
+        }
     }
-    show(session, &holder)
+    if let Some(amount) = flags.gas {
+        if holder == session.registry_for(&holder) {
+            return Err(usage(
+                "the registry's callers pay for themselves: leave out the address to buy gas for your key",
+            ));
+        }
+        purchase.add_gas(session, amount)?;
+    }
+    if object.is_some_and(|object| object.info.sealed || object.info.program.is_none()) {
+        say("This object is sealed or built in: nobody will ever get money back from it.");
+    }
+    let reported = purchase.make(session, signer, (None, flags.yes))?;
+    Ok(Report { reported, ..show(session, &holder)? })
 }
 
 pub(super) fn release(session: &Session, signer: &Signing, flags: &Release) -> Result<Report, Failure> {
-    need_prices(session)?;
+    session.need_prices()?;
     let holder = holder_or_own(session, signer, flags.holder.as_deref())?;
-    check_shard(session, &holder)?;
+    session.check_shard(&holder)?;
     if holder.is_object() {
         check_owner(session, signer, &session.find(&session.show(&holder))?)?;
     }
-    let free = free_units(&session.quota(&holder)?);
-    let count = flags.units.unwrap_or(free);
+    let (address, free) = (session.show(&holder), free_units(&session.quota(&holder)?));
+    let count = if flags.gas { 0 } else { flags.units.unwrap_or(free) };
     if count > free {
-        let text = format!(
-            "{} has only {} free. Leave out --units to release what is free",
-            session.show(&holder),
-            units(free)
-        );
+        let text = format!("{address} has only {} free. Leave out --units to release what is free", units(free));
         return Err(Failure::text(Exit::Failed, "too_few_units", text));
     }
-    pay_back(session, signer, &holder, count, "")
+    let with_gas = flags.gas && gas::is_worth_releasing(session, &holder)?;
+    if count == 0 && !with_gas {
+        let nothing = if flags.gas { "gas of its own that is worth releasing" } else { "free units" };
+        return pay_back(session, signer, &holder, (0, false), &format!("{address} has no {nothing}"));
+    }
+    provide_gas(session, signer, (None, flags.yes))?;
+    pay_back(session, signer, &holder, (count, with_gas), "")
 }
 
 /// Asks before an object is sealed. Returns what to tell the user afterwards.
 pub(super) fn confirm_seal(session: &Session, signer: &Signing, name: &str, yes: bool) -> Result<String, Failure> {
     let object = session.find(name)?;
     check_owner(session, signer, &object)?;
-    let deposit = session.quota(&object.address)?.deposit.0;
-    let locked = format!(". Its deposit of {deposit} stays locked, and so does that of its program");
-    let locked = if session.prices().is_some() { locked.as_str() } else { "" };
-    let effect = format!("it keeps its program and its storage for ever{locked}");
-    confirm(&format!("If you seal {name}, {effect}. Seal it?"), yes)?;
+    let mut effect = "it keeps its program and its storage for ever".to_owned();
+    if session.prices().is_some() {
+        effect.push_str(&format!(
+            ". Its deposit of {} stays locked, and so does that of its program. Its gas can no longer be released, and its rates can \
+             only rise",
+            session.quota(&object.address)?.deposit.0
+        ));
+        gas::warn_if_shared(session, &object.address)?;
+    }
+    provide_gas(session, signer, (Some(&format!("If you seal {name}, {effect}. Seal it?")), yes))?;
     Ok(format!("{name} is sealed: {effect}"))
 }
 
 pub(super) fn remove(session: &Session, signer: &Signing, flags: &Remove) -> Result<Report, Failure> {
     let key = signer.key.public().address();
-    if let Some(program) = Digest::from_hex(&flags.name) {
-        let quota = session.quota(&key)?;
-        // A secret key has 64 hex digits too, and the call would publish it.
-        if !quota.programs.contains(&program.into()) && quota.programs.len() < QUOTA_PROGRAMS_MAX {
-            let text = format!(
-                "the key {} has no such program in this shard. It was removed already, or is another key's: name that key with --from",
-                session.show(&key)
-            );
-            return Err(Failure::text(Exit::Failed, ErrorKind::UnknownProgram.word(), text));
-        }
-        let before = free_units(&quota);
-        call(session, signer, RegistryMethod::RemoveProgram, &(bytes(&program.0),))?;
-        let freed = free_units(&session.quota(&key)?).saturating_sub(before);
-        return pay_back(session, signer, &key, freed, &format!("removed program {program}"));
+    let (freed, done) = match Digest::from_hex(&flags.name) {
+        Some(program) => (remove_program(session, signer, program, flags.yes)?, format!("removed program {program}")),
+        None => (remove_object(session, signer, &flags.name, flags.yes)?, format!("removed {}", flags.name)),
+    };
+    // A removed object's gas has joined the key's, and the registry releases only whole balances.
+    pay_back(session, signer, &key, (freed, gas::is_worth_releasing(session, &key)?), &done)
+}
+
+/// Returns how many units this frees in the key's quota.
+fn remove_program(session: &Session, signer: &Signing, program: Digest, yes: bool) -> Result<u32, Failure> {
+    let key = signer.key.public().address();
+    let quota = session.quota(&key)?;
+    // A secret key has 64 hex digits too, and the call would publish it.
+    if !may_hold(&quota, program) {
+        let text = format!(
+            "the key {} has no such program in this shard. It was removed already, or is another key's: name that key with --from",
+            session.show(&key)
+        );
+        return Err(Failure::text(Exit::Failed, ErrorKind::UnknownProgram.word(), text));
     }
-    let found = session.find(&flags.name)?;
+    provide_gas(session, signer, (None, yes))?;
+    call(session, signer, RegistryMethod::RemoveProgram, &(bytes(&program.0),))?;
+    Ok(free_units(&session.quota(&key)?).saturating_sub(free_units(&quota)))
+}
+
+/// Returns how many units this moves to the key's quota.
+fn remove_object(session: &Session, signer: &Signing, name: &str, yes: bool) -> Result<u32, Failure> {
+    let found = session.find(name)?;
     check_owner(session, signer, &found)?;
     let object = found.address;
-    check_shard(session, &object)?;
-    let (address, freed) = (session.show(&object), session.quota(&object)?.units);
-    preview::confirm_removal(session, &object, flags.yes)?;
+    session.check_shard(&object)?;
+    let freed = session.quota(&object)?.units;
+    provide_gas(session, signer, (Some(&preview::removal(session, &object)?), yes))?;
     call(session, signer, RegistryMethod::Remove, &(bytes(&object.0),))?;
     if session.await_quota(&object, REMOVE_PATIENCE, |quota| quota.used_bytes.0 == 0)?.is_none() {
-        let text =
-            "the object is removed, but its state is still being deleted; then `object release` pays its deposit back";
+        let text = "the object is removed, but its state is still being deleted; then `object release` pays its deposit back, and \
+                    `object release --gas` its gas";
         return Err(Failure::text(Exit::Unfinished, "removing", text));
     }
-    pay_back(session, signer, &key, freed, &format!("removed {address}"))
+    Ok(freed)
 }
 
-/// The registry of the node's shard knows only the objects of that shard.
-fn check_shard(session: &Session, holder: &Address) -> Result<(), Failure> {
-    let shard = holder.shard(session.info.level);
-    let is_here = !holder.is_object() || shard.contains(&session.registry()?);
-    if is_here {
-        Ok(())
-    } else {
-        Err(usage(format!("the object is in shard {shard}: name a node of that shard with --rpc")))
+/// Releases `count` units and perhaps all gas, and reports that after what else was `done`.
+fn pay_back(
+    session: &Session,
+    signer: &Signing,
+    holder: &Address,
+    (count, with_gas): (u32, bool),
+    done: &str,
+) -> Result<Report, Failure> {
+    let (mut human, mut paid) = (done.to_owned(), 0u64);
+    let mut note = |what: &str, amount: u64| {
+        let key = session.show(&signer.key.public().address());
+        human.push_str(&format!("\nreleased {what}; {amount} is on its way to {key}"));
+        paid = paid.saturating_add(amount);
+    };
+    if count > 0 {
+        note(&units(count), call_for_amount(session, signer, RegistryMethod::Release, &(bytes(&holder.0), count))?);
     }
-}
-
-/// Releases units, and reports that after what else was `done`.
-fn pay_back(session: &Session, signer: &Signing, holder: &Address, count: u32, done: &str) -> Result<Report, Failure> {
-    if count == 0 {
-        let human =
-            if done.is_empty() { format!("{} has no free units", session.show(holder)) } else { done.to_owned() };
-        return Ok(Report::new(human, json!({ "released": 0, "paid": "0" })));
+    if with_gas {
+        note("the gas", call_for_amount(session, signer, RegistryMethod::ReleaseGas, &(bytes(&holder.0),))?);
     }
-    let answer = call(session, signer, RegistryMethod::Release, &(bytes(&holder.0), count))?;
-    let unreadable = |_| Failure::text(Exit::Failed, "protocol", "the registry has not answered an amount");
-    let paid: u64 = ciborium::from_reader(answer.as_slice()).map_err(unreadable)?;
-    let key = session.show(&signer.key.public().address());
-    let human = format!("{done}\nreleased {}; {paid} is on its way to {key}", units(count));
     Ok(Report::new(human.trim_start(), json!({ "released": count, "paid": paid.to_string() })))
 }

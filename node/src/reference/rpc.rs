@@ -362,7 +362,9 @@ fn realistic(key: &str, value: Value) -> Value {
         ("payments", Value::String(text)) if text.parse::<u64>().is_err() => hex::encode(payment.to_bytes()).into(),
         ("receipt", Value::String(_)) => hex::encode(example::receipt().to_bytes()).into(),
         ("id" | "ids", Value::String(text)) if text.len() == 64 => hex::encode(payment.payment.id().0.0).into(),
-        ("payer" | "counterparty", Value::String(_)) => payment.payment.payer.address().to_bech32(Hrp::Dev).into(),
+        ("payer" | "counterparty", Value::String(text)) if text.starts_with("smt") => {
+            payment.payment.payer.address().to_bech32(Hrp::Dev).into()
+        }
         ("payer_key", Value::String(_)) => hex::encode(payment.payment.payer.as_bytes()).into(),
         ("memo", Value::String(_)) => hex::encode(example::MEMO).into(),
         ("seq" | "next_seq" | "nonce", Value::String(_)) => "0".into(),

@@ -196,11 +196,11 @@ pub(crate) fn account_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Addr
     parse_address(hrp, text)
 }
 
-/// The account that `--to` names. `smt-node object` accepts the name `registry`, so users try it here to buy storage.
+/// The account that `--to` names. `smt-node object` accepts the name `registry`, so users try it here to buy storage or gas.
 fn payee_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Address, Failure> {
     match account_of(wallet_dir, hrp, text) {
         Err(failure) if text == "registry" && failure.kind == "unknown_key" => Err(bad_address(
-            "the wallet cannot pay `registry` by name; to buy storage, run: smt-node object fund [ADDRESS] --units N",
+            "the wallet cannot pay `registry` by name; to buy storage or gas, run: smt-node object fund [ADDRESS] --units N or --gas AMOUNT",
         )),
         found => found,
     }

@@ -49,6 +49,8 @@ mod network_bulk;
 mod network_clocks;
 mod network_faults;
 mod network_forwarding;
+mod network_gas;
+mod network_guests;
 mod network_hierarchy;
 mod network_join;
 mod network_large;

@@ -148,8 +148,15 @@ fn peer_requests(known: &Value, owner: Address, shard: ShardAddress, epoch: Epoc
     });
     let forward = |(name, params): (&'static str, Value)| {
         let params = params.to_string().into_bytes();
-        let call =
-            forwarded::Call { id: 0, method: name.to_owned(), params, timeout_ms: 0, load: 1, viewer: Some(owner) };
+        let call = forwarded::Call {
+            id: 0,
+            method: name.to_owned(),
+            params,
+            timeout_ms: 0,
+            load: 1,
+            client: 0,
+            viewer: Some(owner),
+        };
         (name, forwarded::encode_request(vec![call]))
     };
     let (position, _) = smt_types::log::position_of(known["ordinal"].as_str().unwrap().parse().unwrap());

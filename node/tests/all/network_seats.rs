@@ -1,4 +1,4 @@
-//! Seats get new keys and shards new rules, in networks of processes. The procedures are the commands of `docs/operate/seats.md`.
+//! Seats get new keys and shards new rules and budgets, in networks of processes. The procedures are the commands of `docs/operate/seats.md`.
 //!
 //! In its blocks, `who$ command` is a command, and the lines below it are its output, where `…` stands for anything.
 
@@ -321,6 +321,49 @@ fn a_network_of_value_changes_keys_and_rules_only_as_its_operators_confirm() {
     site.kill("root-2");
     site.pay("root-1", &alice, 1, &bob);
     site.verify(&first);
+    site.check_nobody_is_blamed();
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn new_budgets_need_a_quorum_reach_followers_and_survive_a_restart() {
+    const FOLLOW: &str = "smt-node run --genesis genesis.bin --follow root --state $state --bootnode $bootnode";
+    let _turn = turn();
+    let home = Home::empty("1", 3);
+    let flags = format!("--epoch-ms 200 --seed {SEED} --accounts 10 --public-limits");
+    output(home.genesis(&flags).current_dir(&home.dir)).unwrap();
+    let mut site = Site::start(home, Vec::new());
+    site.run("follower", FOLLOW);
+    site.refuses(
+        "root-0",
+        "budgets approve --bytes-per-second 4MiB --confirm",
+        "already has budgets of 100000000 fuel",
+    );
+    site.refuses("root-0", "budgets approve --fuel-per-second 5 --confirm", "must be between");
+    site.refuses("root-0", "budgets withdraw", "no open approval");
+    let approve = |fuel: u64| format!("smt-node budgets approve --fuel-per-second {fuel} --state $state --confirm");
+
+    // Approvals of different numbers do not add up.
+    assert!(site.at("root-0", &approve(7_000_000)).contains("of memory"));
+    site.at("root-1", &approve(8_000_000));
+    site.until_status("root-2", "7000000 fuel…approved by 1 of 2…8000000 fuel…approved by 1 of 2");
+    site.at("root-0", "smt-node budgets withdraw --state $state");
+    assert_eq!(site.seats("root-0").budgets.number, 0);
+
+    let all = ["root-0", "root-1", "root-2"];
+    site.follow_guide("New budgets", "root", &[("all", &all), ("quorum", &all[..2])]);
+    site.run_own("root-1");
+    site.run("late", FOLLOW);
+    for machine in ["root-0", "root-1", "follower", "late"] {
+        site.endpoint(machine).wait_until("has the budgets", |info| info.limits.bytes_per_second.0 == 8 << 20);
+        assert_eq!(site.metrics(machine, "smt_budget_per_second{"), [150_000_000.0, f64::from(8 << 20)]);
+    }
+    site.until("follower", "smt-node status --state $state", "…150000000 fuel and 8388608 bytes a second…");
+
+    // They can fall again, and what is not named stays.
+    all[1..].iter().for_each(|machine| drop(site.at(machine, &approve(50_000_000))));
+    site.until_status("follower", "objects have budgets of 50000000 fuel and 8388608 bytes");
+    assert_eq!(site.seats("follower").budgets.number, 2);
     site.check_nobody_is_blamed();
 }
 

@@ -39,8 +39,10 @@ fn a_developer_locks_a_deposit_and_gets_it_back_and_users_need_no_money() {
     let made = done(&["publish", chat, "--units", "2", "--yes"]);
     let (room, program) = (made["object"].as_str().unwrap(), made["program"].as_str().unwrap());
     let (own, its) = (done(&["show"])["quota"].clone(), done(&["show", room])["quota"].clone());
+    let own_units = own["units"].as_u64().unwrap();
     assert_eq!((&own["programs"], &its["units"]), (&json!([program]), &json!(2)));
-    assert_eq!(start - balance(), number(&own["deposit"]) + number(&its["deposit"]) + prices.fee.0);
+    let gas = start - balance() - number(&own["deposit"]) - number(&its["deposit"]) - 2 * prices.fee.0;
+    assert!((2_064..2_100).contains(&(gas / prices.fee.0)), "the object's gas, and a little for the key: {gas}");
     assert_eq!(object(endpoint, &stranger, &["call", room, "set_name", "Bob"])["ok"], true);
 
     let before = balance();
@@ -54,16 +56,21 @@ fn a_developer_locks_a_deposit_and_gets_it_back_and_users_need_no_money() {
         assert_eq!(object(endpoint, &stranger, command)["kind"], "not_owner");
     }
 
-    // An owner whose key has no unit left gets the deposit back without paying.
+    // An owner whose key has no unit and no gas left gets the deposit back, with that for another key's program.
     let (own, other) = (net.person(ShardAddress::ROOT, 1), stranger.path().join("other.key"));
     smt_base::durable::create(&other, hex::encode(own.key.seed()).as_bytes()).unwrap();
     let by_other =
         |words: &[&str]| object(endpoint, &stranger, &[words, &["--key-file", other.to_str().unwrap()]].concat());
     let copy = by_other(&["create", program, "--units", "3", "--yes"]);
     let copy = copy["object"].as_str().unwrap();
-    assert_eq!((&by_other(&["release"])["released"], &by_other(&["show"])["quota"]["units"]), (&json!(1), &json!(0)));
-    assert_eq!(by_other(&["release", copy])["released"], 2);
-    assert_eq!(by_other(&["remove", copy, "--yes"])["released"], 1);
+    assert_eq!(
+        (&by_other(&["release", "--gas"])["ok"], &by_other(&["show"])["quota"]["units"]),
+        (&json!(true), &json!(0))
+    );
+    assert_eq!(by_other(&["release", copy])["kind"], "usage", "it asks before it buys gas");
+    let released =
+        [&["release", copy, "--yes"], &["remove", copy, "--yes"]].map(|words| by_other(words)["released"].clone());
+    assert_eq!(released.iter().filter_map(Value::as_u64).sum::<u64>(), own_units + 3);
 
     let upgraded = done(&["publish", chat2, "--upgrade", room, "--yes"]);
     let second = upgraded["program"].as_str().unwrap();
@@ -73,12 +80,12 @@ fn a_developer_locks_a_deposit_and_gets_it_back_and_users_need_no_money() {
         Some(run(&["remove", room, "--yes"])).filter(|it| it["ok"] == true).ok_or("refused")
     });
     assert_eq!(run(&["show", room])["kind"], "unknown_object");
-    [program, second].into_iter().for_each(|program| drop(done(&["remove", program])));
+    [program, second].into_iter().for_each(|program| drop(done(&["remove", program, "--yes"])));
     assert_eq!(run(&["remove", program])["kind"], "unknown_program");
     assert_eq!(done(&["show"])["quota"]["units_in_use"], 0);
-    // Three purchases and four releases.
+    // Less than a unit's price has gone into the fees of the purchases and releases, and into the gas of the calls.
     eventually("the deposits are back", LONG, || match start - balance() {
-        lost if lost == 7 * prices.fee.0 => Ok(()),
+        lost if lost < prices.unit_price.0 => Ok(()),
         lost => Err(format!("{lost} are missing")),
     });
 

@@ -149,6 +149,18 @@ fn a_build_takes_the_flags_of_the_project_and_accepts_floats() {
 
 #[test]
 fn object_dev_follows_a_path_dependency_and_its_network_ends_with_its_parent() {
+    develop(&[]);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn object_dev_buys_storage_and_gas_without_asking() {
+    let log = develop(&["--public-limits"]);
+    assert!(log.contains("about 39000 by members"), "{log}");
+}
+
+/// Runs `object dev` through an error and an upgrade, on a network with these flags. Returns what it has printed.
+fn develop(flags: &[&str]) -> String {
     let top = tempfile::tempdir().unwrap();
     let (top, program) = (top.path(), checkout(top.path(), "One"));
     let until = |what: &str, holds: &mut dyn FnMut() -> bool| {
@@ -161,7 +173,7 @@ fn object_dev_follows_a_path_dependency_and_its_network_ends_with_its_parent() {
     let read = |name: &str| fs::read_to_string(top.join(name)).unwrap();
 
     let mut network = Command::new(PROGRAM);
-    network.args(["dev", "--shards", "1", "--rpc-port", "0", "--json", "--child"]).stdin(Stdio::piped());
+    network.args(["dev", "--shards", "1", "--rpc-port", "0", "--json", "--child"]).args(flags).stdin(Stdio::piped());
     let mut network = network.stdout(File::create(top.join("ready")).unwrap()).spawn().unwrap();
     until("a network", &mut || read("ready").ends_with('\n'));
     let url = read("ready").split('"').find(|text| text.starts_with("http://")).unwrap().to_owned();
@@ -178,4 +190,5 @@ fn object_dev_follows_a_path_dependency_and_its_network_ends_with_its_parent() {
 
     drop(network.stdin.take());
     until("the network's end", &mut || network.try_wait().unwrap().is_some());
+    read("log")
 }

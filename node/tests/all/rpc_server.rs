@@ -59,6 +59,8 @@ impl Backend for Examples {
         get_object: ObjectQuery => ObjectInfo,
         get_program: ProgramQuery => ProgramReply,
         get_quota: ByAddress => QuotaInfo,
+        get_gas: ByAddress => GasInfo,
+        simulate: SimulateQuery => Simulation,
         get_object_state: ObjectStateQuery => ObjectState,
         replay_operation: ReplayQuery => Replayed,
         get_object_proof: ObjectProofQuery => Proof,

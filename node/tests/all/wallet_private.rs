@@ -156,6 +156,10 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     proxy.lie(SUBMIT, |_, _| refusal("bad_proof"));
     alice.fails(&send(100), 3, "bad_proof");
     alice.fails(&send(99), 3, "in_the_way");
+    proxy.lie(SUBMIT, |_, _| shortage("no_gas", false));
+    assert!(alice.fails(&send(100), 3, "no_gas").contains("object fund"));
+    proxy.lie(SUBMIT, |_, _| shortage("rate_used_up", true));
+    alice.fails(&format!("{} --timeout 1", send(100)), 3, "rate_used_up");
     proxy.lie(SUBMIT, |_, _| success());
     alice.fails(&format!("{} --timeout 1", send(100)), 3, "not_shown");
     proxy
@@ -246,6 +250,11 @@ fn refusal(word: &str) -> Value {
     json!({ "jsonrpc": "2.0", "error": { "code": -32000, "message": "no", "data": data } })
 }
 
+fn shortage(kind: &str, retryable: bool) -> Value {
+    let data = json!({ "kind": kind, "retryable": retryable, "details": {} });
+    json!({ "jsonrpc": "2.0", "error": { "code": -32000, "message": "no", "data": data } })
+}
+
 fn at_once<const N: usize>(users: [&User; N], line: &str) -> [Value; N] {
     std::thread::scope(|scope| {
         users.map(|user| scope.spawn(move || user.done(line))).map(|thread| thread.join().unwrap())
@@ -276,19 +285,36 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     let [pool, same] = at_once([&alice, &bob], "pool show");
     assert_eq!(pool["pool"], same["pool"]);
     let number = |value: &Value| value.as_str().unwrap().parse::<u64>().unwrap();
-    let storage = number(&pool["storage_fee"]);
+    let [storage, gas] = ["storage_fee", "gas_fee"].map(|name| number(&pool[name]));
+    let transfer = storage + gas;
     alice.fails(&format!("shield KEY --amount {}", number(&pool["least_deposit"]) - 1), 1, "deposit_too_small");
+
+    // The pool has gas, and pays only for guests.
+    let [endpoint, ..] = &Process::endpoints(&dev.line)[..] else { panic!("the network has endpoints") };
+    let proxy = Proxy::before(endpoint);
+    let funds = proxy
+        .forward(&json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_getGas", "params": { "address": pool["pool"] } }));
+    let funds = ["balance", "member_rate", "guests_rate"].map(|name| number(&funds["result"][name]));
+    assert_eq!(funds, [smt_pool::FIRST_GAS, 0, smt_pool::GUESTS_RATE]);
+    proxy.lie("smt_getGas", |_, pass_on| {
+        let mut reply = pass_on();
+        reply["result"]["guests_rate"] = "0".into();
+        reply
+    });
+    let mut warned = dev.user(2);
+    warned.url.clone_from(&proxy.url);
+    warned.fails(&format!("shield KEY --amount {NOTE}"), 3, "not_sponsored");
 
     let shield = format!("shield KEY --amount {} --timeout 120", NOTE + storage);
     at_once([&alice, &alice], &format!("{shield} --idempotency-key first"));
     let fee = number(&at_once([&alice, &alice], &shield)[0]["fee"]);
-    assert!(storage > 0 && fee > 0);
+    assert!(storage > 0 && gas > 0 && fee > 0);
     assert_eq!(alice.balance(), 3 * NOTE);
 
     let send = |amount: u64| format!("send KEY --to {} --amount {amount} --timeout 120", bob.address());
-    assert!(alice.fails(&send(3 * NOTE - 2 * storage + 1), 1, "insufficient_funds").contains("wallet shield"));
+    assert!(alice.fails(&send(3 * NOTE - 2 * transfer + 1), 1, "insufficient_funds").contains("wallet shield"));
     for paid in at_once([&alice, &alice], &format!("{} --idempotency-key order", send(2 * NOTE))) {
-        assert_eq!((&paid["transfers"], number(&paid["fee"])), (&json!(2), 2 * storage));
+        assert_eq!((&paid["transfers"], number(&paid["fee"])), (&json!(2), 2 * transfer));
     }
     let [public, unshield] = ["send", "unshield"].map(|verb| format!("{verb} KEY --to {} --amount 1", dev.account(2)));
     alice.done(&format!("{public} --idempotency-key public"));
@@ -301,11 +327,11 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     resumes_beside_a_damaged_journal(&alice, &public, "public", true);
     resumes_beside_a_damaged_journal(&alice, &send(2 * NOTE), "order", false);
     at_once([&alice, &laptop], &send(NOTE / 4));
-    assert_eq!(laptop.balance(), NOTE / 2 - 4 * storage);
+    assert_eq!(laptop.balance(), NOTE / 2 - 4 * transfer);
 
     let paid = bob.done(&format!("unshield KEY --to {} --amount all", dev.account(2)));
-    assert_eq!((&paid["transfers"], number(&paid["amount"])), (&json!(2), 2 * NOTE + NOTE / 2 - 2 * fee));
-    assert_eq!(number(&alice.done(&format!("unshield KEY --to {} --amount 5", dev.account(2)))["fee"]), storage + fee);
+    assert_eq!((&paid["transfers"], number(&paid["amount"])), (&json!(2), 2 * NOTE + NOTE / 2 - 2 * (gas + fee)));
+    assert_eq!(number(&alice.done(&format!("unshield KEY --to {} --amount 5", dev.account(2)))["fee"]), transfer + fee);
 
     alice.done("private viewing-key KEY --out view");
     let auditor = User::with_seed(&bob.url, &alice.read("view"));

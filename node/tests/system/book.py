@@ -1,4 +1,4 @@
-"""Runs the commands of README.md, docs/start, docs/apps and docs/build/assets.md against a real development network.
+"""Runs the commands of README.md, docs/start, docs/apps, docs/build/assets.md and docs/build/gas.md against a real development network.
 
   scripts/test book [PAGE…]
 
@@ -171,7 +171,8 @@ def main():
         print(__doc__)
         return 0
     exit_on_signals()
-    book = [ROOT / "README.md", *sorted(ROOT.glob("docs/start/*.md")), *sorted(ROOT.glob("docs/apps/*.md")), ROOT / "docs/build/assets.md"]
+    book = [ROOT / "README.md", *sorted(ROOT.glob("docs/start/*.md")), *sorted(ROOT.glob("docs/apps/*.md"))]
+    book += [ROOT / "docs/build/assets.md", ROOT / "docs/build/gas.md"]
     pages = [Path(name) for name in sys.argv[1:]] or [page for page in book if page.name != "first-proof.md"]
     failed = 0
     for page in pages:

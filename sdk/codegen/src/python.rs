@@ -10,7 +10,7 @@ pub(super) const RULES: Rules = Rules {
     // Every class has `mro`, which a dataclass would take for the field's default.
     members: "and as assert async await bool break bytes class continue def del elif else except finally float for from global if \
         import in int is lambda mro nonlocal not or pass raise return self smt_client str try while with yield",
-    methods: "ask change change_paying events object_address operations proof_of",
+    methods: "ask change change_paying events object_address operations proof_of simulate simulate_change",
     parameters: "t timeout",
     tuples: 0..=usize::MAX,
     takes_any_key: false,

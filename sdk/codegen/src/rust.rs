@@ -11,7 +11,7 @@ pub(super) const RULES: Rules = Rules {
         let loop macro match mod move mut override priv pub ref return self static struct super trait true try type typeof unsafe \
         unsized use virtual where while yield",
     // A method of the program would hide these.
-    methods: "ask change change_paying clone deref into new object_address operations to_owned with_timeout",
+    methods: "ask change change_paying clone deref into new object_address operations simulate to_owned with_timeout",
     parameters: "",
     tuples: 1..=12,
     takes_any_key: false,

@@ -11,7 +11,8 @@ pub(super) const RULES: Rules = Rules {
     cases: "",
     members: "",
     // JavaScript calls the last five by itself.
-    methods: "ask change changePaying constructor events objectAddress operations proofOf then toJSON toLocaleString toString valueOf",
+    methods: "ask change changePaying constructor events objectAddress operations proofOf simulate simulateChange then \
+        toJSON toLocaleString toString valueOf",
     parameters: "arguments await break case catch class const continue debugger default delete do else enum eval export extends \
         false finally for function if implements import in instanceof interface let new null options package private protected public \
         return static super switch t this throw true try typeof undefined var void while with yield",

@@ -34,6 +34,7 @@
 //! | [`table`] | [`Table`] and [`Map`]: ordered keys, indexes, queries and pages |
 //! | [`context`] | the caller, the time and the rest of what a method can ask; undeclared events |
 //! | [`reach`] | payments, calls of other objects, messages, scheduled calls, new objects |
+//! | [`funding`] | members whose calls the object pays for; buying gas and storage |
 //! | [`presence`] | who is online |
 //! | [`random`](mod@random) | random numbers, and who can predict them |
 //! | [`crypto`] | SHA-256, and Ed25519 and P-256 signatures |
@@ -56,6 +57,7 @@ pub mod data;
 pub mod description;
 #[doc(hidden)]
 pub mod dispatch;
+pub mod funding;
 pub mod host;
 pub mod presence;
 pub mod random;
@@ -72,6 +74,7 @@ pub use context::{caller, emit, fuel_left, now, object, ordinal, owner, program,
 pub use crypto::{ed25519_verify, p256_verify, sha256};
 pub use data::{Address, Bytes, Data, Malformed};
 pub use dispatch::Object;
+pub use funding::{buy_gas, buy_storage, dismiss, gas, sponsor};
 pub use presence::Presence;
 pub use random::{random, shuffle};
 pub use reach::{

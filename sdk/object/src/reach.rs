@@ -53,6 +53,19 @@ impl Sent {
         })
     }
 
+    /// Declares the gas of a message without money, from 100,000 to 64,000,000. The default is 1,000,000. The message runs with so much
+    /// fuel, up to the limit of any call. On a network with prices, this call pays the gas as postage, whether the message uses it or not.
+    ///
+    /// Ends the call with `bad_gas` for another amount, for a second declaration, and for a payment, whose fee buys it 2,000,000 gas.
+    ///
+    /// # Panics
+    /// If the call has sent something else since.
+    pub fn gas(self, gas: u64) -> Sent {
+        assert!(host::scratch(|scratch| scratch.sent) == self.0, "`gas` must come before the next `send` or `pay`");
+        host::declare_gas(gas);
+        self
+    }
+
     /// Has the `#[reply]` method with this id called once, with the answer or the refusal and then these arguments, which have at most 1 KiB.
     /// There, `caller()` is the other side, and [`amount`] is the money that has come back. A payment to a key always succeeds.
     ///
@@ -173,6 +186,7 @@ fn invoke<T: Data>(object: Address, method: u32, arguments: &[u8]) -> Result<T> 
 
 /// Sends a message to an object of any shard. Its method runs at most once, with this object as `caller()`, and [`Sent::then`] tells what came
 /// of it. Messages and payments to one object run in the order in which they were sent. Arguments and answer have at most 1 KiB each.
+/// The method has 1,000,000 fuel, unless [`Sent::gas`] declares another amount.
 ///
 /// Until its reply has run, the message takes about 3.5 KiB of this object's storage. The call fails with `state_full` if that is not free.
 pub fn send(object: Address, method: u32, arguments: impl Arguments) -> Sent {
@@ -181,6 +195,7 @@ pub fn send(object: Address, method: u32, arguments: impl Arguments) -> Sent {
 }
 
 /// The same with money, for a payable mutator. It costs the [`fee`] like [`pay`], and the amount comes back if the method fails.
+/// The method has 2,000,000 fuel.
 pub fn send_paying(object: Address, amount: u64, method: u32, arguments: impl Arguments) -> Sent {
     if amount == 0 {
         return send(object, method, arguments);

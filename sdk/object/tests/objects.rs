@@ -190,3 +190,84 @@ fn keys_have_a_limit() {
 fn values_have_a_limit() {
     Local::<Everything>::new(ANN).by(ANN, |object| object.large.set(&"a".repeat(65_534)));
 }
+
+/// Works, has others work, and spends its money.
+#[shared_object]
+pub struct Worker {
+    refusals: Vec<String>,
+}
+
+#[shared_object]
+impl Worker {
+    /// Uses at least so much fuel.
+    #[mutator(1, payable)]
+    pub fn burn(&mut self, fuel: u64) {
+        let start = fuel_left();
+        while start - fuel_left() < fuel {
+            balance();
+        }
+    }
+
+    #[reply(2)]
+    fn burnt(&mut self, reply: Result<()>) {
+        self.refusals.extend(reply.err().map(|refusal| refusal.kind));
+    }
+}
+
+const OTHER: u8 = 9;
+
+/// A worker with money, beside another one.
+fn worker(fee: u64) -> Local<Worker> {
+    let mut worker = Local::<Worker>::new(ANN).with_fee(fee);
+    worker.put(test::address(OTHER), Local::<Worker>::new(ANN));
+    worker.by_paying(ANN, 1_000, |_| ());
+    worker
+}
+
+#[test]
+fn a_message_runs_with_the_fuel_of_its_gas() {
+    let cases =
+        [(0, None, 1_000_000), (5, None, 2_000_000), (0, Some(300_000), 300_000), (0, Some(1 << 25), 10_000_000)];
+    for (amount, declared, fuel) in cases {
+        let mut worker = worker(0);
+        for wanted in [fuel - 100_000u64, fuel] {
+            worker.by(ANN, |_| {
+                let sent = send_paying(test::address(OTHER), amount, 1, (wanted,));
+                declared.into_iter().fold(sent, Sent::gas).then(2, ());
+            });
+        }
+        assert_eq!(worker.deliver(), []);
+        assert_eq!(worker.get(|worker| worker.refusals.clone()), ["out_of_fuel"], "{fuel}");
+    }
+}
+
+#[test]
+fn gas_is_declared_once_within_its_range_and_not_for_money() {
+    for (amount, declared) in [(0, &[99_999][..]), (0, &[64_000_001]), (0, &[100_000; 2]), (5, &[100_000])] {
+        let sent = || send_paying(test::address(OTHER), amount, 1, (0u64,));
+        let outcome = worker(0).try_by(ANN, |_| _ = declared.iter().copied().fold(sent(), Sent::gas));
+        assert_eq!(outcome.unwrap_err().kind, "bad_gas");
+    }
+}
+
+#[test]
+fn purchases_cost_money_only_where_there_are_prices() {
+    for (fee, left) in [(0, 1_000), (10, 680)] {
+        let mut worker = worker(fee).with_gas(7);
+        worker.by(ANN, |_| _ = (buy_gas(100), buy_storage(200)));
+        assert_eq!(worker.deliver(), []);
+        assert_eq!((worker.balance(), worker.get(|_| gas())), (left, 7));
+    }
+}
+
+#[test]
+fn a_failed_call_or_a_getter_names_no_member() {
+    let mut worker = worker(0);
+    let fail = |_: &mut Worker| {
+        sponsor(ANN);
+        Err::<(), _>(Refusal::new("no", ""))
+    };
+    worker.by(ANN, fail).unwrap_err();
+    assert_eq!(worker.try_get(|_| sponsor(ANN)).unwrap_err().kind, "read_only");
+    assert!(!worker.is_member(ANN));
+}

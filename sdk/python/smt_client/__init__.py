@@ -8,6 +8,7 @@ from .blocking import Answer, Connection, Presence, PresenceSession, SharedObjec
 from .calls import OpenCall
 from .connection import AsyncConnection
 from .error import SmtError
+from .gas import Gas, Simulation
 from .history import HistoryEntry
 from .journal import Journal
 from .key import Address, Key, Signer
@@ -34,6 +35,7 @@ __all__ = [
     "Emitted",
     "Event",
     "Failed",
+    "Gas",
     "HistoryEntry",
     "Journal",
     "Key",
@@ -49,6 +51,7 @@ __all__ = [
     "Sent",
     "SharedObject",
     "Signer",
+    "Simulation",
     "SmtError",
     "Stream",
     "WaitFor",

@@ -13,10 +13,11 @@ from .connection import AsyncConnection
 from .endpoints import Wait
 from .error import SmtError, invalid
 from .form import Form
+from .gas import Simulation
 from .history import HistoryEntry
 from .journal import JournalLike
 from .key import Address, Signer
-from .object import AsyncAnswer, AsyncSharedObject
+from .object import AsyncAnswer, AsyncSharedObject, StandIn
 from .operation import Event, Operation
 from .payment import Payment
 from .presence import AsyncPresence, AsyncPresenceSession
@@ -120,6 +121,8 @@ class Connection:
     create = _blocking(AsyncConnection.create)
     create_with = _blocking(AsyncConnection.create_with)
     hand_over = _blocking(AsyncConnection.hand_over)
+    gas = _blocking(AsyncConnection.gas)
+    give_gas = _blocking(AsyncConnection.give_gas)
     open_calls = _blocking(AsyncConnection.open_calls)
     finish_calls = _blocking(AsyncConnection.finish_calls)
 
@@ -146,6 +149,8 @@ class Wallet:
     fee = _blocking(AsyncWallet.fee)
     payable = _blocking(AsyncWallet.payable)
     pay = _blocking(AsyncWallet.pay)
+    buy_gas = _blocking(AsyncWallet.buy_gas)
+    buy_storage = _blocking(AsyncWallet.buy_storage)
     open_payments = _blocking(AsyncWallet.open_payments)
     finish_payments = _blocking(AsyncWallet.finish_payments)
     reach = _blocking(AsyncWallet.reach)
@@ -192,10 +197,13 @@ class Answer(Generic[_T]):
 
 
 class SharedObject:
-    """Generated clients extend this. Without a key, or another signer, it can only read. Answers are the endpoint's word."""
+    """Generated clients extend this. Without a key, or another signer, it can only read. Answers are the endpoint's word.
 
-    def __init__(self, connection: Connection, address: Address, key: Signer | None = None) -> None:
-        self._twin = AsyncSharedObject(_twin_of(connection), address, key)
+    With `own_gas`, the key's own gas pays for its calls. By default the object pays. Calls with different payers may overtake each other.
+    """
+
+    def __init__(self, connection: Connection, address: Address, key: Signer | None = None, *, own_gas: bool = False) -> None:
+        self._twin = AsyncSharedObject(_twin_of(connection), address, key, own_gas=own_gas)
 
     @property
     def object_address(self) -> Address:
@@ -226,6 +234,17 @@ class SharedObject:
             method, form, values, returns, pay=pay, idempotency_key=idempotency_key, idempotency_period=idempotency_period, timeout=timeout
         )
         return run(change)
+
+    def simulate(self, method: Callable[_P, _T], /, *values: _P.args, **options: _P.kwargs) -> Simulation[_T]:
+        """Tries a mutator of a generated client, as in `chat.simulate(chat.post, "hello")`. See `simulate_change`."""
+        simulation: Simulation[_T] = StandIn(self.simulate_change).run(method, *values, **options)
+        return simulation
+
+    def simulate_change(
+        self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T], *, timeout: float | None = None
+    ) -> Simulation[_T]:
+        """Tries a call of `change` as the client's key, which logs in for it. This changes nothing and costs nothing."""
+        return run(self._twin.simulate_change(method, form, values, returns, timeout=timeout))
 
     def operations(self, start: int | None = None) -> Stream[Operation]:
         """The operations on this object in order and without omissions, from the ordinal `start` or from now on."""

@@ -1,4 +1,8 @@
-"""Signs each call of an object once, and sends the same bytes until it has the outcome."""
+"""Signs each call of an object once, and sends the same bytes until it has the outcome.
+
+An endpoint can turn a call away, because nobody pays for it or because it has failed a guest's trial. That ends the call only if no other
+attempt may have been accepted, or once the call has expired.
+"""
 
 import asyncio
 import contextlib
@@ -27,8 +31,8 @@ OUTCOME_SECONDS = CALL_SECONDS + 30
 AHEAD_SECONDS_MAX = 86_400
 #: These errors say that an endpoint lacks the history.
 FORGOTTEN = {"outcome_unknown", "pruned"}
-#: Network, object, caller, lane, seq, expiry, fuel, method, and the length of the arguments.
-_HEAD = struct.Struct("<I32s32sQQQQII")
+#: Network, object, caller, lane, seq, expiry, fuel, whether the caller pays, method, and the length of the arguments.
+_HEAD = struct.Struct("<I32s32sQQQQ?II")
 
 
 @dataclass(frozen=True)
@@ -53,6 +57,8 @@ class _Lane:
     ahead: float
     #: When that was measured.
     opened_at: float
+    #: The signer's gas pays for its calls, and not the object's.
+    own_gas: bool
     next: int = 0
 
     def is_stale(self) -> bool:
@@ -69,8 +75,8 @@ class Calls:
         self._newest: dict[Address, int] = {}
         #: By object, the highest one from before a confirmed read, which replaces it.
         self._doubted: dict[Address, int] = {}
-        #: The lanes that are free for a next call, by event loop, object and key. A forked process has another loop.
-        self._lanes: dict[tuple[asyncio.AbstractEventLoop, Address, bytes], _Lane] = {}
+        #: The lanes that are free for a next call, by event loop, object, key and payer. A forked process has another loop.
+        self._lanes: dict[tuple[asyncio.AbstractEventLoop, Address, bytes, bool], _Lane] = {}
 
     def newest(self, address: Address) -> int:
         """No read may be older than this ordinal."""
@@ -96,11 +102,20 @@ class Calls:
         return confirmed
 
     async def operate(
-        self, signer: Signer, address: Address, method: int, arguments: bytes, wait: Wait, fuel: int = FUEL_MAX, *, is_journaled: bool = True
+        self,
+        signer: Signer,
+        address: Address,
+        method: int,
+        arguments: bytes,
+        wait: Wait,
+        fuel: int = FUEL_MAX,
+        *,
+        own_gas: bool = False,
+        is_journaled: bool = True,
     ) -> bytes:
         """Returns the answer's CBOR. The calls of one key to one object go one after the other."""
         endpoints, caller = self._endpoints, public_key_of(signer)
-        name = (asyncio.get_running_loop(), address, caller)
+        name = (asyncio.get_running_loop(), address, caller, own_gas)
         async with contextlib.AsyncExitStack() as held:
             claims = held.enter_context(contextlib.ExitStack())
             async with endpoints.within(wait):
@@ -111,12 +126,12 @@ class Calls:
                 await endpoints.repeat(endpoints.channel, wait)
                 lane = self._lanes.pop(name, None)
                 if lane is None or lane.is_stale():
-                    lane = await self._new_lane(address, wait)
+                    lane = await self._new_lane(address, own_gas, wait)
                 call = _open_call(network, await _sign(signer, network, lane, target, method, arguments, fuel))
                 if store := self._journal.store(network.hash) if self._journal and is_journaled else None:
                     store.claim(bytes.fromhex(call.id), claims)
                     await store.add_call(call.signed)
-            outcome = await self._submit(call, wait)
+            outcome = await self._submit(call, wait, is_in_doubt=False)
             if store:
                 await _close(call, outcome, store)
             # Only a call that is known to have run leaves its lane to the next one.
@@ -128,9 +143,9 @@ class Calls:
             raise outcome
         return outcome
 
-    async def sign_alone(self, signer: Signer, address: Address, method: int, arguments: bytes, wait: Wait) -> bytes:
+    async def sign_alone(self, signer: Signer, address: Address, method: int, arguments: bytes, own_gas: bool, wait: Wait) -> bytes:
         """Signs a call in a lane of its own, for somebody else to submit. The caller is `within` the `wait`."""
-        network, lane = await self._endpoints.network(wait), await self._new_lane(address, wait)
+        network, lane = await self._endpoints.network(wait), await self._new_lane(address, own_gas, wait)
         return await _sign(signer, network, lane, address_bytes(address, network.prefix), method, arguments, FUEL_MAX)
 
     async def open_calls(self, wait: Wait) -> list[OpenCall]:
@@ -150,25 +165,37 @@ class Calls:
                 claimed = {signed for signed in await store.calls() if store.claim(_id(signed[:-64]), claims)}
                 # One may have been finished just before its claim was free.
                 calls = [_open_call(network, signed) for signed in await store.calls() if signed in claimed]
-            outcomes = [(call, await self._submit(call, wait)) for call in calls]
+            outcomes = [(call, await self._submit(call, wait, is_in_doubt=True)) for call in calls]
             # Only now, so that a cancellation loses no outcome.
             for call, outcome in outcomes:
                 await _close(call, outcome, store)
             return outcomes
 
-    async def _submit(self, call: OpenCall, wait: Wait) -> bytes | SmtError:
-        """Returns the answer, the node's definite error, or `outcome_unknown`."""
+    async def _submit(self, call: OpenCall, wait: Wait, *, is_in_doubt: bool) -> bytes | SmtError:
+        """Returns the answer, the node's definite error, or `outcome_unknown`. `is_in_doubt`: an endpoint may have accepted it before."""
         endpoints, forgotten = self._endpoints, itertools.count(1)
+        turned_away: SmtError | None = None
 
         async def attempt() -> bytes:
-            reply = await endpoints.ask("smt_submitOperation", operation=call.signed.hex())
+            nonlocal is_in_doubt, turned_away
+            was_in_doubt, is_in_doubt = is_in_doubt, True
+            try:
+                reply = await endpoints.ask("smt_submitOperation", operation=call.signed.hex())
+            except SmtError as error:
+                if _is_turned_away(error):
+                    # Its caller must not repeat it blindly, because that would sign a second call on an endpoint's word.
+                    turned_away = SmtError(error.kind, error.message, False, error.details, refused=error.refused, from_node=True)
+                    is_in_doubt, error.retryable = was_in_doubt, was_in_doubt or _is_worth_waiting(error, wait)
+                elif error.kind in ("rate_limited", "unreachable") and not error.refused:
+                    is_in_doubt = was_in_doubt
+                raise
             answer = reply.hex("answer")
             self.saw(call.object, reply.number("ordinal"))
             return answer
 
         def again(error: SmtError) -> bool:
             if error.refused:
-                return False
+                return error.retryable
             # Others may know what one replica has forgotten. At `seq_conflict` ours may still win in other replicas.
             if error.kind in FORGOTTEN:
                 return next(forgotten) < len(endpoints.urls)
@@ -178,14 +205,17 @@ class Calls:
             async with endpoints.within(wait):
                 return await endpoints.repeat(attempt, wait, again)
         except SmtError as error:
+            if turned_away and (not is_in_doubt or (error.kind == "operation_expired" and not error.refused)):
+                return turned_away
             is_forgotten = error.kind in FORGOTTEN and not error.refused
             if error.from_node and not error.retryable and not is_forgotten:
                 self.saw(call.object, error)
                 return error
-            details = {"id": call.id, "operation": call.signed.hex()}
-            return SmtError("outcome_unknown", f"the call is signed and may have run: {error}", False, details, from_node=is_forgotten)
+            cause = turned_away if turned_away and error.kind == "timeout" else error
+            details = {"id": call.id, "operation": call.signed.hex(), "cause": cause.kind}
+            return SmtError("outcome_unknown", f"the call is signed and may have run: {cause}", False, details, from_node=is_forgotten)
 
-    async def _new_lane(self, address: Address, wait: Wait) -> _Lane:
+    async def _new_lane(self, address: Address, own_gas: bool, wait: Wait) -> _Lane:
         async def attempt() -> float:
             return (await self._endpoints.ask("smt_getTime", object=address)).number("time_us") / 1e6 - time.time()
 
@@ -194,7 +224,7 @@ class Calls:
         if ahead > AHEAD_SECONDS_MAX:
             advice = "if it is right, use another node or tell the operators"
             raise SmtError("wrong_clock", f"this machine's clock is {ahead // 3600:.0f} hours behind the shard's time; {advice}")
-        return _Lane(secrets.randbits(64), ahead, time.time())
+        return _Lane(secrets.randbits(64), ahead, time.time(), own_gas)
 
     def _forget_stale_lanes(self) -> None:
         for name, lane in list(itertools.islice(self._lanes.items(), 2)):
@@ -208,10 +238,23 @@ def check_length(arguments: bytes) -> bytes:
     return arguments
 
 
+def _is_turned_away(error: SmtError) -> bool:
+    """Whether the endpoint has not accepted a call because nobody pays for it, or because it has failed a guest's trial."""
+    is_unpaid = error.kind in ("no_gas", "rate_used_up") and not error.refused
+    return (is_unpaid or "tried" in error.details) and "ordinal" not in error.details
+
+
+def _is_worth_waiting(error: SmtError, wait: Wait) -> bool:
+    """Whether a rate is used up that recovers before the time is over."""
+    seconds = (decimal(error.details.get("retry_after_ms", "")) or 0) / 1000
+    return error.kind == "rate_used_up" and not error.refused and asyncio.get_running_loop().time() + seconds < wait.end
+
+
 async def _sign(signer: Signer, network: Network, lane: _Lane, target: bytes, method: int, arguments: bytes, fuel: int) -> bytes:
     caller = public_key_of(signer)
     expiry = int((time.time() + lane.ahead + CALL_SECONDS) * 1e6)
-    record = _HEAD.pack(network.number, target, caller, lane.number, lane.next, expiry, fuel, method, len(arguments)) + arguments
+    caller_pays = lane.own_gas or target == network.registry(network.shard_of(target))
+    record = _HEAD.pack(network.number, target, caller, lane.number, lane.next, expiry, fuel, caller_pays, method, len(arguments)) + arguments
     return record + await signature(signer, caller, _id(record))
 
 
@@ -230,6 +273,6 @@ def _id(record: bytes) -> bytes:
 
 
 def _open_call(network: Network, signed: bytes) -> OpenCall:
-    _, target, caller, _, _, expiry, _, method, _ = _HEAD.unpack_from(signed)
+    _, target, caller, _, _, expiry, _, _, method, _ = _HEAD.unpack_from(signed)
     addresses = address_text(target, network.prefix), address_text(account_of(caller), network.prefix)
     return OpenCall(_id(signed[:-64]).hex(), *addresses, method, signed[_HEAD.size : -64], expiry / 1e6, signed)

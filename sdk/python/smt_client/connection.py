@@ -8,6 +8,7 @@ from . import history
 from .calls import OUTCOME_SECONDS, Calls, OpenCall
 from .endpoints import Endpoints, Wait
 from .error import SmtError
+from .gas import Gas, read_gas
 from .history import HistoryEntry
 from .journal import JournalLike, journal_of
 from .key import Address, Signer, split_address
@@ -120,6 +121,16 @@ class AsyncConnection:
     async def hand_over(self, object: Address, owner: Address, signer: Signer, *, timeout: float | None = None) -> None:
         """Makes another key, or an object of the same family, the owner of an object. The signer must be its owner now."""
         await self._registry.hand_over(object, owner, signer, Wait(timeout, OUTCOME_SECONDS))
+
+    async def gas(self, address: Address, *, timeout: float | None = None) -> Gas:
+        """Returns the gas of an object, or that of a key in the endpoint's shard."""
+        split_address(address)
+        async with self._endpoints.within(Wait(timeout)) as wait:
+            return await self._endpoints.insist(read_gas, wait, "smt_getGas", address=address)
+
+    async def give_gas(self, object: Address, gas: int, signer: Signer, *, timeout: float | None = None) -> None:
+        """Moves gas from the signer's balance in the shard of an object to that object."""
+        await self._registry.give_gas(object, gas, signer, Wait(timeout, OUTCOME_SECONDS))
 
     async def open_calls(self, *, timeout: float | None = None) -> list[OpenCall]:
         """Lists the calls in the connection's journal whose outcome no caller has received, oldest first."""

@@ -188,8 +188,8 @@ class Endpoints:
             raise copy(opened)
         return opened
 
-    def reader(self, signer: Signer | None) -> Reader:
-        return Reader(signer, lambda: self.network(Wait(None)))
+    def reader(self, signer: Signer | None, *, needs_login: bool = False) -> Reader:
+        return Reader(signer, lambda: self.network(Wait(None)), needs_login)
 
     async def call(self, method: str, params: dict[str, Any], signer: Signer | None = None) -> Any:
         """Makes one attempt at one call. `signer` logs in if the endpoint asks for that."""

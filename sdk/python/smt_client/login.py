@@ -21,9 +21,10 @@ _REFUSALS = {"login_required", "login_expired", "bad_login"}
 class Reader:
     """Makes calls in the name of a key, if it has one."""
 
-    def __init__(self, signer: Signer | None, network: Callable[[], Awaitable[Network]]) -> None:
+    def __init__(self, signer: Signer | None, network: Callable[[], Awaitable[Network]], needs_login: bool = False) -> None:
         self._signer, self._network = signer, network
-        self._needs_login = False
+        #: It does not wait to be asked.
+        self._needs_login = needs_login
 
     def can_help(self, error: SmtError) -> bool:
         """Whether a login would mend this error of a watched getter. If so, the next calls have one."""

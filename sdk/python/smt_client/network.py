@@ -65,6 +65,7 @@ class Network:
         self.level = reader.number(1)
         self.epoch_ms = reader.number(4)
         need(self.level <= LEVEL_MAX and reader.number(4) == 3**self.level, "not every shard has a committee")
+        self._registries: dict[int, bytes] = {}
         self._successions = [Succession(Committee(self._home(shard), 0, read_members(reader))) for shard in range(3**self.level)]
         _accounts, _faucets = reader.take(40 * reader.number(4)), reader.take(32 * reader.number(4))
         _rules_and_limits = reader.take(2 + 8 + 8 + 4)
@@ -115,9 +116,11 @@ class Network:
 
     def registry(self, shard: int) -> bytes:
         """The address of a shard's registry: the second of its built-in objects."""
-        context, word = "smt 2026-12-22 built-in object", self._home(shard)[4:]
-        objects = (object_of(digest(context, word, little(number, 4))) for number in itertools.count())
-        return next(itertools.islice((address for address in objects if self.shard_of(address) == shard), 1, None))
+        if shard not in self._registries:
+            context, word = "smt 2026-12-22 built-in object", self._home(shard)[4:]
+            objects = (object_of(digest(context, word, little(number, 4))) for number in itertools.count())
+            self._registries[shard] = next(itertools.islice((address for address in objects if self.shard_of(address) == shard), 1, None))
+        return self._registries[shard]
 
     def _home(self, shard: int) -> bytes:
         return struct.pack("<IBI", self.number, self.level, shard)

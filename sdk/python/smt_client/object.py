@@ -2,8 +2,8 @@
 
 import contextlib
 import functools
-from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Sequence
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar
 
 from . import form as t
 from .calls import OUTCOME_SECONDS, check_length
@@ -11,6 +11,7 @@ from .connection import AsyncConnection
 from .endpoints import OUT_OF_DATE, Wait
 from .error import SmtError, bad_reply, invalid
 from .form import Form
+from .gas import Simulation, read_simulation
 from .key import Address, Signer, public_key_of, split_address
 from .operation import Event, Operation, read_operation
 from .payment import SENT_BYTES_MAX, call_memo
@@ -22,19 +23,44 @@ from .wallet import AsyncWallet
 BEHIND_MAX = 2
 _T = TypeVar("_T")
 _U = TypeVar("_U")
+_P = ParamSpec("_P")
+
+
+class StandIn:
+    """Takes the place of a generated client in one of its methods, and can do nothing but simulate."""
+
+    def __init__(self, simulate_change: Callable[..., Any]) -> None:
+        self.change = simulate_change
+
+    def run(self, method: object, *values: Any, **options: Any) -> Any:
+        return getattr(method, "__func__", StandIn._refuse)(self, *values, **options)
+
+    def change_paying(self, *call: Any, pay: int = 0, timeout: float | None = None, **_: Any) -> Any:
+        if pay:
+            raise invalid("a call with money cannot be simulated")
+        return self.change(*call, timeout=timeout)
+
+    def __getattr__(self, _: str) -> Any:
+        self._refuse()
+
+    def _refuse(self, *_: Any, **__: Any) -> None:
+        raise invalid("`simulate` takes a mutator of the generated client and its arguments, as in chat.simulate(chat.post, text)")
 
 
 class AsyncSharedObject:
-    """Generated clients extend this. Without a key, or another signer, it can only read. Answers are the endpoint's word."""
+    """Generated clients extend this. Without a key, or another signer, it can only read. Answers are the endpoint's word.
 
-    def __init__(self, connection: AsyncConnection, address: Address, key: Signer | None = None) -> None:
+    With `own_gas`, the key's own gas pays for its calls. By default the object pays. Calls with different payers may overtake each other.
+    """
+
+    def __init__(self, connection: AsyncConnection, address: Address, key: Signer | None = None, *, own_gas: bool = False) -> None:
         if not isinstance(connection, AsyncConnection):
             raise invalid("an asynchronous client needs an `AsyncConnection`")
         if key is not None:
             public_key_of(key)
         self._prefix, _ = split_address(address)
         self._address, self._signer, self._connection = address.lower(), key, connection
-        self._endpoints, self._calls = connection._endpoints, connection._calls
+        self._endpoints, self._calls, self._own_gas = connection._endpoints, connection._calls, bool(own_gas)
 
     @property
     def object_address(self) -> Address:
@@ -48,10 +74,11 @@ class AsyncSharedObject:
         """Calls a method that may change the object. It is signed once, so it takes effect at most once.
 
         If it cannot run within two minutes, it fails as `operation_expired`, without effect. If it is signed and no node tells its outcome
-        within `timeout`, it fails as `outcome_unknown`.
+        within `timeout`, it fails as `outcome_unknown`. If nobody pays for it, it fails as `no_gas`, or as `rate_used_up` unless waiting helps.
         """
         arguments = self._encode(method, form, values)
-        answer = await self._calls.operate(self._key(), self._address, method, arguments, Wait(timeout, OUTCOME_SECONDS))
+        wait = Wait(timeout, OUTCOME_SECONDS)
+        answer = await self._calls.operate(self._key(), self._address, method, arguments, wait, own_gas=self._own_gas)
         return returns.decode(answer, self._prefix)
 
     async def change_paying(
@@ -84,6 +111,26 @@ class AsyncSharedObject:
             return returns.decode(payment.answer or b"", self._prefix)
         except SmtError as error:
             raise SmtError(error.kind, error.message, details={"id": payment.id}) from None
+
+    async def simulate(self, method: Callable[_P, Awaitable[_T]], /, *values: _P.args, **options: _P.kwargs) -> Simulation[_T]:
+        """Tries a mutator of a generated client, as in `await chat.simulate(chat.post, "hello")`. See `simulate_change`."""
+        simulation: Simulation[_T] = await StandIn(self.simulate_change).run(method, *values, **options)
+        return simulation
+
+    async def simulate_change(
+        self, method: int, form: Form[Any], values: Sequence[Any], returns: Form[_T], *, timeout: float | None = None
+    ) -> Simulation[_T]:
+        """Tries a call of `change` as the client's key, which logs in for it. This changes nothing and costs nothing."""
+        params = {"object": self._address, "method": method, "arguments": self._encode(method, form, values).hex()}
+        reader = self._endpoints.reader(self._signer, needs_login=True)
+
+        async def attempt() -> Simulation[bytes]:
+            return read_simulation(Reply(await reader.call(await self._endpoints.channel(), "smt_simulate", params)))
+
+        async with self._endpoints.within(Wait(timeout)) as wait:
+            tried = await self._endpoints.repeat(attempt, wait)
+        answer = None if tried.answer is None else returns.decode(tried.answer, self._prefix)
+        return Simulation(answer, tried.error, tried.fuel, tried.gas, tried.price)
 
     def operations(self, start: int | None = None) -> AsyncStream[Operation]:
         """The operations on this object in order and without omissions, from the ordinal `start` or from now on."""

@@ -55,6 +55,8 @@ class Operation:
     events: list[Emitted]
     log: list[str]
     sent: list[Sent]
+    #: The gas that it has cost; 0 without prices.
+    gas: int
 
 
 @dataclass(frozen=True)
@@ -83,6 +85,7 @@ def read_operation(record: Reply) -> Operation:
         events=[_emitted(event) for event in record.parts("events", optional=True)],
         log=record.texts("log"),
         sent=[_sent(sent) for sent in record.parts("sent", optional=True)],
+        gas=record.number("gas", 0),
     )
 
 

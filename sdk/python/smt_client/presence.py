@@ -140,7 +140,7 @@ class AsyncPresenceSession(Generic[_T]):
             self._abandoned, self._will = self._abandoned or self._will.session, None
         if not self._will or abs(now - self._will.signed_at) >= RENEWAL_SECONDS:
             session = self._will.session if self._will else secrets.randbits(64)
-            signed = await self._of._calls.sign_alone(self._signer, self._of._address, _LEAVE, _leave_arguments(session), wait)
+            signed = await self._of._calls.sign_alone(self._signer, self._of._address, _LEAVE, _leave_arguments(session), self._of._own_gas, wait)
             await channel.call("smt_setWill", {"name": str(session), "operation": signed.hex()})
             self._will = _Will(session, channel, now)
         return self._will.session
@@ -159,7 +159,7 @@ class AsyncPresenceSession(Generic[_T]):
                 await will.channel.call("smt_setWill", {"name": str(will.session)})
 
     async def _call(self, method: int, arguments: bytes, wait: Wait) -> None:
-        await self._of._calls.operate(self._signer, self._of._address, method, arguments, wait, is_journaled=False)
+        await self._of._calls.operate(self._signer, self._of._address, method, arguments, wait, own_gas=self._of._own_gas, is_journaled=False)
 
 
 def _leave_arguments(session: int) -> bytes:

@@ -1,4 +1,4 @@
-"""Publishes programs, creates objects and hands them over. A registry serves the programs and objects of its own shard."""
+"""Publishes programs, creates objects, hands them over and gives them gas. A registry serves the programs and objects of its own shard."""
 
 import contextlib
 from collections.abc import Sequence
@@ -16,7 +16,10 @@ from .reply import unhex
 MODULE_BYTES_MAX = 512 << 10
 PART_BYTES = 64_000
 FUEL_MAX = 60_000_000
-_UPLOAD, _PUBLISH, _CREATE, _HAND_OVER = 1, 2, 3, 12
+_UPLOAD, _PUBLISH, _CREATE, _HAND_OVER, _GIVE_GAS = 1, 2, 3, 12, 13
+_BUY_STORAGE = "; buy storage for the signer's key with `wallet.buy_storage` or `smt-node object fund`"
+#: What is added to the errors of these kinds.
+_ADVICE = {"no_gas": "; in code, buy gas for the signer's key with `wallet.buy_gas`", "state_full": _BUY_STORAGE, "too_few_units": _BUY_STORAGE}
 
 
 class Registry:
@@ -59,21 +62,26 @@ class Registry:
         beside = address_bytes(object, prefix)
         await self._call(signer, _HAND_OVER, [beside, address_bytes(owner, prefix)], wait, beside)
 
-    async def _call(self, signer: Signer, method: int, values: list[object], wait: Wait, beside: bytes | None = None) -> bytes:
-        """Calls the registry in the shard of `beside`, or else that of the connection."""
+    async def give_gas(self, object: Address, gas: int, signer: Signer, wait: Wait) -> None:
+        async with self._endpoints.within(wait):
+            holder = address_bytes(object, (await self._endpoints.network(wait)).prefix)
+        await self._call(signer, _GIVE_GAS, [holder, t.u64.read(gas, "")], wait, holder)
+
+    async def address(self, wait: Wait, beside: bytes | None) -> Address:
+        """The registry in the shard of `beside`, or else that of the connection."""
         async with self._endpoints.within(wait):
             if beside is None:
-                registry = self._address or await self._find(wait)
-            else:
-                network = await self._endpoints.network(wait)
-                registry = address_text(network.registry(network.shard_of(beside)), network.prefix)
+                return self._address or await self._find(wait)
+            network = await self._endpoints.network(wait)
+            return address_text(network.registry(network.shard_of(beside)), network.prefix)
+
+    async def _call(self, signer: Signer, method: int, values: list[object], wait: Wait, beside: bytes | None = None) -> bytes:
+        registry = await self.address(wait, beside)
         try:
             return await self._calls.operate(signer, registry, method, check_length(cbor2.dumps(values)), wait, FUEL_MAX)
         except SmtError as error:
-            if error.kind != "no_quota":
-                raise
-            advice = "the key has no storage in this shard: buy some with `smt-node object fund`"
-            raise SmtError("no_quota", advice, False, error.details, refused=error.refused, from_node=True) from error
+            error.message += _ADVICE.get(error.kind, "")
+            raise
 
     async def _is_published(self, program: bytes, module: bytes, wait: Wait) -> bool:
         """Only saves an upload, so any doubt means no."""

@@ -1,5 +1,6 @@
 """The payments of one key, for asyncio. `sender.py` has the rules."""
 
+import asyncio
 import contextlib
 import dataclasses
 import re
@@ -128,6 +129,17 @@ class AsyncWallet:
                         raise result
                     return result
 
+    async def buy_gas(self, holder: Address, amount: int, *, near: Address | None = None, timeout: float | None = None) -> Payment:
+        """Buys gas for `amount`: for an object, or for a key in the shard of `near`, by default that in which the connection publishes.
+
+        It is a payment to that shard's registry, and fails as `pay` does.
+        """
+        return await self._buy(holder, amount, " gas", near, Wait(timeout))
+
+    async def buy_storage(self, holder: Address, amount: int, *, near: Address | None = None, timeout: float | None = None) -> Payment:
+        """Like `buy_gas`, but buys as many units of storage as the amount pays for. The rest comes back."""
+        return await self._buy(holder, amount, "", near, Wait(timeout))
+
     async def open_payments(self, *, timeout: float | None = None) -> list[OpenPayment]:
         """Lists the payments whose outcome no caller has received, by seq."""
         async with self._endpoints.within(Wait(timeout)) as wait:
@@ -216,6 +228,14 @@ class AsyncWallet:
                     yield item
 
         return AsyncStream(self._endpoints, items(), failed)
+
+    async def _buy(self, holder: Address, amount: int, goods: str, near: Address | None, wait: Wait) -> Payment:
+        async with self._endpoints.within(wait):
+            prefix = (await self._endpoints.network(wait)).prefix
+        beside = holder if is_object(address_bytes(holder, prefix)) else near
+        registry = await self._connection._registry.address(wait, None if beside is None else address_bytes(beside, prefix))
+        left = max(wait.end - asyncio.get_running_loop().time(), 0)
+        return await self.pay(registry, amount, holder.lower().rpartition("1")[2] + goods, timeout=left)
 
     async def _identify(self, wait: Wait) -> tuple[Address, str | None]:
         """Returns the account's address, and the genesis hash if it is verified. Reads need none."""

@@ -11,9 +11,12 @@ mod sampler_client;
 use sampler_client::{Colour, Mixture, Sample, blocking::Sampler};
 use serde_json::{Value, json};
 use smt_client::blocking::{Connection, Iter, PresenceSession, Wallet, rows};
-use smt_client::{Address, ByteArray, Bytes, Event, Key, Operation, Pay, Payment, Result, Signer, Signing};
+use smt_client::{Address, ByteArray, Bytes, Event, Gas, Key, Operation, Pay, Payment, Result, Signer, Signing};
 use std::path::Path;
 use std::{fs, io, thread, time::Duration};
+
+/// The id of the sampler's method `add`.
+const ADD: u32 = 2;
 
 fn main() {
     let mut runner = Runner::default();
@@ -76,7 +79,9 @@ impl Client {
             "key" => Box::new(key),
             kind => Box::new(Foreign { key, is_wrong: kind == "wrong" }),
         };
-        Ok(Client { options: options.clone(), connection: builder.build()?, object: text("object").parse()?, signer })
+        let connection = builder.build()?;
+        let connection = if options["own_gas"] == true { connection.with_own_gas() } else { connection };
+        Ok(Client { options: options.clone(), connection, object: text("object").parse()?, signer })
     }
 
     fn sampler(&self, connection: &Connection) -> Sampler {
@@ -214,6 +219,16 @@ impl Runner {
                 json!(sampler.buy(step.number(1), pay)?)
             }
             "pay out" => json!(sampler.pay_out(step.text(1).parse()?, step.number(2))?),
+            "simulate add" => {
+                let tried = sampler.simulate::<i32>(ADD, &[&(step.number(1) as i32)])?;
+                let outcome = tried.answer.map_or_else(|error| json!(error.kind), |total| json!(total));
+                json!({ "outcome": outcome, "has_cost": tried.fuel.min(tried.gas).min(tried.price) > 0 })
+            }
+            "gas" => {
+                let Gas { sponsor, balance, member_rate, guests_rate, .. } = connection.gas(step.text(1).parse()?)?;
+                json!({ "sponsor": sponsor.to_string(), "balance": balance, "member_rate": member_rate, "guests_rate": guests_rate })
+            }
+            "give gas" => json!(connection.give_gas(step.text(1).parse()?, step.number(2), &*client.signer)?),
             "open calls" => json!(connection.open_calls()?.len()),
             "finish calls" => {
                 let outcomes = connection.finish_calls()?.into_iter();
@@ -239,6 +254,16 @@ impl Runner {
         };
         Ok(match step.text(0) {
             "faucet" => json!(wallet().faucet(step.number(1))?),
+            "buy gas" => {
+                let near = step.0[3].as_str().map(str::parse).transpose()?;
+                let connection = near.map_or(connection.clone(), |near| connection.near(near));
+                json!(
+                    Wallet::new(&connection, signer, folder)
+                        .buy_gas(step.text(1).parse()?, step.number(2))
+                        .map(drop)?
+                )
+            }
+            "buy storage" => json!(wallet().buy_storage(step.text(1).parse()?, step.number(2)).map(drop)?),
             "balance" => json!(wallet().balance()?),
             "pay" => pay(1, serde_json::from_value(step.0[4].clone()).unwrap())?,
             "pay together" => json!(together(step.number(1), |_| pay(2, Some(smt_client::Stage::Final)))?),
@@ -320,9 +345,12 @@ fn payment(paid: Payment) -> Value {
     })
 }
 
-fn operation(Operation { answer: outcome, events, log, origin, amount, sent, .. }: Operation) -> Value {
+fn operation(Operation { answer: outcome, events, log, origin, amount, sent, gas, .. }: Operation) -> Value {
     let events: Vec<_> = events.into_iter().map(|event| event.name).collect();
-    json!({ "outcome": answer(outcome), "events": events, "log": log, "origin": origin, "amount": amount, "sent": sent.len() })
+    json!({
+        "outcome": answer(outcome), "events": events, "log": log, "origin": origin, "amount": amount, "sent": sent.len(),
+        "has_gas": gas > 0,
+    })
 }
 
 /// The results of so many threads.

@@ -2,6 +2,9 @@
 //!
 //! A call is signed once and resent as the same bytes, so it runs at most once, whatever an endpoint answers. An error before the
 //! signature means that nothing has happened. After it, every failure to get an outcome is `outcome_unknown`.
+//!
+//! An endpoint can turn a call away, because nobody pays for it or because it has failed a guest's trial. That ends the call only if no
+//! other attempt may have been accepted, or once the call has expired.
 
 mod journal;
 
@@ -10,12 +13,14 @@ use crate::error::{digest_field, field, hex_field, unreadable};
 use crate::key::random;
 use crate::lane::{Lane, now_us};
 use crate::signer::Checked;
-use crate::{Address, Connection, Error, Network, Result};
+use crate::{Address, Connection, Error, Network, Result, lock};
 use journal::{Journal, Record};
 use serde_json::{Value, json};
 use smt_types::operation::{CALL_US, MAX_ARGUMENT_BYTES};
-use smt_types::{Bounded, Canonical as _, NetworkId, Operation, Seq, SignedOperation};
-use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use smt_types::registry::registry_of;
+use smt_types::{Bounded, Canonical as _, NetworkId, Operation, Payer, Seq, SignedOperation};
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -122,7 +127,7 @@ impl Connection {
     ) -> Result<Outcome> {
         let (start, caller) = (Instant::now(), signer.public()?);
         check_length(arguments)?;
-        let lane = self.objects().shared(object).lane(*caller.as_bytes());
+        let lane = self.objects().shared(object).lane(*caller.as_bytes(), self.payer);
         // By default it waits for the key's earlier calls, which have their own timeouts.
         let mut last = self.within(self.deadline(TIMEOUT_MAX), async { Ok(lane.lock().await) }).await?;
         let network = self.since(start).network().await?;
@@ -131,7 +136,7 @@ impl Connection {
             Some(journal) => Some(journal.insert(&signed).await?),
             None => None,
         };
-        let outcome = self.since(start).send(&signed, object).await.report(record);
+        let outcome = self.since(start).send(&signed, object, false).await.report(record);
         *last = ordinal(&outcome).map(|_| lane);
         outcome
     }
@@ -159,6 +164,7 @@ impl Connection {
             seq: Seq(lane.next),
             expires_us: (now_us() + CALL_US).saturating_add_signed(lane.ahead_us),
             fuel: FUEL,
+            payer: if raw == registry_of(raw.shard(network.genesis().level)) { Payer::Caller } else { self.payer },
             method,
             arguments: Bounded::truncated(check_length(arguments)?.to_vec()),
         };
@@ -192,11 +198,11 @@ impl Connection {
             Ok(network) => self.call_journal(&network).and_then(|journal| journal.claim(&call.signed)),
             Err(error) => return (Sent::Open(unknown(&call.signed, &error)), None),
         };
-        (self.since(start).send(&call.signed, call.object).await, record)
+        (self.since(start).send(&call.signed, call.object, true).await, record)
     }
 
-    /// Sends the same bytes until the answer is definite.
-    async fn send(&self, signed: &SignedOperation, object: Address) -> Sent {
+    /// Sends the same bytes until the answer is definite. `is_resent`: an endpoint may have accepted them before.
+    async fn send(&self, signed: &SignedOperation, object: Address, is_resent: bool) -> Sent {
         let (params, id) = (json!({ "operation": hex::encode(signed.to_bytes()) }), signed.operation.id().0);
         let read = |reply: Value| {
             if digest_field(&reply, "id")? != id {
@@ -206,20 +212,35 @@ impl Connection {
         };
         let others = AtomicUsize::new(self.endpoint_count() - 1);
         let has_other = || others.fetch_update(SeqCst, SeqCst, |others| others.checked_sub(1)).is_ok();
+        let (deadline, may_be_accepted) = (self.deadline(OUTCOME_PATIENCE), AtomicBool::new(is_resent));
+        let turned_away = Mutex::new(None);
         let attempt = || async {
+            let is_in_doubt = may_be_accepted.swap(true, SeqCst);
             self.call("smt_submitOperation", &params).await.and_then(read).map_err(|mut error| {
                 // At `seq_conflict` ours may still win in other replicas, and others may know what one has forgotten.
                 error.retryable |=
                     error.is(&["seq_conflict"]) || error.is(&["outcome_unknown", "pruned"]) && has_other();
+                if is_turned_away(&error) {
+                    *lock(&turned_away) = Some(Error { retryable: false, ..error.clone() });
+                    let wait = Duration::from_millis(error.number("retry_after_ms").unwrap_or(0));
+                    let is_worth_waiting = wait < deadline.saturating_duration_since(Instant::now());
+                    error.retryable = is_in_doubt || error.is(&["rate_used_up"]) && is_worth_waiting;
+                }
+                if is_turned_away(&error) || error.is(&["rate_limited", "unreachable"]) {
+                    may_be_accepted.store(is_in_doubt, SeqCst);
+                }
                 error
             })
         };
-        let outcome = self.repeat(self.deadline(OUTCOME_PATIENCE), attempt).await;
+        let outcome = self.repeat(deadline, attempt).await;
         self.objects().shared(object).saw(ordinal(&outcome).unwrap_or(0));
-        match outcome {
-            Err(error) if error.retryable || error.is(UNSENT) => Sent::Open(unknown(signed, &error)),
-            Err(error) if error.is(&["outcome_unknown", "pruned"]) => Sent::Settled(Err(unknown(signed, &error))),
-            definite => Sent::Settled(definite),
+        let Err(error) = outcome else { return Sent::Settled(outcome) };
+        let cannot_run = !may_be_accepted.into_inner() || error.is(&["operation_expired"]);
+        match lock(&turned_away).take() {
+            Some(why) if cannot_run => Sent::Settled(Err(why)),
+            why if error.retryable || error.is(UNSENT) => Sent::Open(unknown(signed, &why.unwrap_or(error))),
+            _ if error.is(&["outcome_unknown", "pruned"]) => Sent::Settled(Err(unknown(signed, &error))),
+            _ => Sent::Settled(Err(error)),
         }
     }
 }
@@ -233,6 +254,11 @@ pub(crate) fn check_length(arguments: &[u8]) -> Result<&[u8]> {
     Ok(arguments)
 }
 
+/// Whether the endpoint has not accepted a call because nobody pays for it, or because it has failed a guest's trial.
+fn is_turned_away(error: &Error) -> bool {
+    (error.is(&["no_gas", "rate_used_up"]) || error.details.contains_key("tried")) && error.number("ordinal").is_none()
+}
+
 /// The ordinal of a call that has run, whether it has succeeded or failed.
 fn ordinal(outcome: &Result<Outcome>) -> Option<u64> {
     outcome.as_ref().map_or_else(|error| error.number("ordinal"), |outcome| Some(outcome.ordinal))
@@ -241,9 +267,10 @@ fn ordinal(outcome: &Result<Outcome>) -> Option<u64> {
 /// It is not retryable, because calling again would sign a second call.
 fn unknown(signed: &SignedOperation, cause: &Error) -> Error {
     let details = [("id", signed.operation.id().0.to_hex()), ("operation", hex::encode(signed.to_bytes()))];
+    let details = details.into_iter().chain([("cause", cause.kind.clone())]);
     let text = format!("no node has told whether the call has run: {cause}");
     Error {
-        details: details.map(|(name, value)| (name.to_owned(), value)).into(),
+        details: details.map(|(name, value)| (name.to_owned(), value)).collect(),
         ..Error::new("outcome_unknown", text)
     }
 }

@@ -18,6 +18,7 @@ use crate::signer::Checked;
 use crate::socket::Socket;
 use crate::{Address, Digest, Error, Network, Prefix, Result, Signer, lock};
 use serde_json::{Value, json};
+use smt_types::Payer;
 use smt_types::genesis::MAX_GENESIS_BYTES;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -50,6 +51,8 @@ pub struct Connection {
     journal: Option<Arc<Path>>,
     /// New objects join the family of this address.
     pub(crate) near: Option<Address>,
+    /// Whose gas pays for calls of objects other than the registry.
+    pub(crate) payer: Payer,
 }
 
 struct Inner {
@@ -129,6 +132,13 @@ impl Connection {
     #[must_use]
     pub fn near(&self, address: Address) -> Connection {
         Connection { near: Some(address), ..self.clone() }
+    }
+
+    /// The same connection, but the signer's own gas pays for the calls of clients made from it. By default the object pays. Calls with
+    /// different payers may overtake each other.
+    #[must_use]
+    pub fn with_own_gas(&self) -> Connection {
+        Connection { payer: Payer::Caller, ..self.clone() }
     }
 
     /// Like [`Builder::network`], for a caller that learns the network only after connecting. It applies to all clones.

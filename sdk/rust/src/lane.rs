@@ -1,6 +1,7 @@
 //! What a connection remembers about objects: the newest ordinal that it has seen, and each key's lane.
 
 use crate::{Address, lock};
+use smt_types::Payer;
 use smt_types::operation::CALL_US;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -37,8 +38,8 @@ struct Seen {
     newest: u64,
 }
 
-/// A process and a key. A forked process must not go on with its parent's lane.
-type Caller = (u32, [u8; 32]);
+/// A process, a key and who pays. A forked process must not go on with its parent's lane.
+type Caller = (u32, [u8; 32], Payer);
 
 /// The lane of a caller's last call, if that has run. A call holds the lock until it has its outcome, and calls get it in order.
 pub(crate) type LastLane = tokio::sync::Mutex<Option<Lane>>;
@@ -73,8 +74,8 @@ impl Shared {
         }
     }
 
-    pub(crate) fn lane(&self, key: [u8; 32]) -> Arc<LastLane> {
-        lock(&self.callers).entry((std::process::id(), key)).or_default().clone()
+    pub(crate) fn lane(&self, key: [u8; 32], payer: Payer) -> Arc<LastLane> {
+        lock(&self.callers).entry((std::process::id(), key, payer)).or_default().clone()
     }
 }
 

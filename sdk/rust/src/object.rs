@@ -100,8 +100,9 @@ impl SharedObject {
     /// Calls of one key to one object run one after the other, in the order in which they are first polled.
     ///
     /// # Errors
-    /// The program's refusal; `operation_expired` if it could not run within two minutes; `outcome_unknown` if it is signed and no node
-    /// has told its outcome. `timeout`, `unreachable`, `closed`, `wrong_network` and `no_genesis` mean that nothing was sent.
+    /// The program's refusal; `no_gas` or `rate_used_up` if nobody pays for it; `operation_expired` if it could not run within two
+    /// minutes; `outcome_unknown` if it is signed and no node has told its outcome. `timeout`, `unreachable`, `closed`, `wrong_network` and
+    /// `no_genesis` mean that nothing was sent.
     pub fn change<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Call<T> {
         let (object, prefix) = (self.clone(), self.address.prefix());
         let arguments = data::arguments(arguments, prefix);

@@ -34,6 +34,8 @@ pub struct Operation {
     pub amount: u64,
     /// The payments and messages that it has sent, in order.
     pub sent: Vec<Sent>,
+    /// The gas that it has cost; 0 without prices.
+    pub gas: u64,
 }
 
 /// What has caused an operation.
@@ -115,6 +117,7 @@ impl Operation {
             log: list_field(record, "log", |line| line.as_str().map(str::to_owned).ok_or_else(|| unreadable("log")))?,
             amount: optional_field(record, "amount")?.unwrap_or(0),
             sent: list_field(record, "sent", read_sent)?,
+            gas: optional_field(record, "gas")?.unwrap_or(0),
         })
     }
 }

@@ -32,7 +32,8 @@ impl Connection {
     /// one call for each 64,000 bytes, and one more. You can repeat it after any error.
     ///
     /// # Errors
-    /// `bad_module`; `no_quota` or `state_full` if the signer has to buy storage first; those of [`change`](crate::SharedObject::change).
+    /// `bad_module`; `no_gas` or `state_full` if the signer has to buy [gas](crate::Wallet::buy_gas) or
+    /// [storage](crate::Wallet::buy_storage) first; those of [`change`](crate::SharedObject::change).
     pub async fn publish(&self, module: &[u8], signer: &dyn Signer) -> Result<Digest> {
         self.publish_at(None, module, signer).await
     }
@@ -62,7 +63,7 @@ impl Connection {
     /// Creates an object of a program that is published at the [registry](Self::registry). The signer owns it. Its address is the endpoint's word.
     ///
     /// # Errors
-    /// `unknown_program`; `no_quota` or `too_few_units` if the signer has to buy storage first; those of
+    /// `unknown_program`; `no_gas` or `too_few_units` if the signer has to buy gas or storage first; those of
     /// [`change`](crate::SharedObject::change).
     pub async fn create(&self, program: Digest, signer: &dyn Signer) -> Result<Address> {
         self.create_with(program, signer, &[]).await
@@ -88,6 +89,12 @@ impl Connection {
         let connection = self.near(object);
         let registry = Registry::of(&connection, None, signer).await?;
         registry.call(RegistryMethod::HandOver, &[&object, &owner]).await.map(drop)
+    }
+
+    /// Moves gas from the signer's balance in the shard of an object to that object.
+    pub async fn give_gas(&self, object: Address, gas: u64, signer: &dyn Signer) -> Result<()> {
+        let connection = self.near(object);
+        Registry::of(&connection, None, signer).await?.call(RegistryMethod::GiveGas, &[&object, &gas]).await.map(drop)
     }
 }
 
@@ -120,14 +127,6 @@ impl<'a> Registry<'a> {
 
     async fn call(&self, method: RegistryMethod, values: &[&dyn Data]) -> Result<Vec<u8>> {
         let (connection, arguments) = (self.connection.since(self.start), arguments(values, self.address.prefix())?);
-        match connection.operate(&self.signer, self.address, method as u32, &arguments).await {
-            // Both the node and the registry refuse with this word.
-            Err(error) if error.kind == "no_quota" => {
-                let message = "this key has no storage quota in this shard. Buy storage with `smt-node object fund`, or let \
-                               `smt-node object publish` buy what is missing";
-                Err(Error { message: message.into(), ..error })
-            }
-            outcome => Ok(outcome?.answer),
-        }
+        Ok(connection.operate(&self.signer, self.address, method as u32, &arguments).await?.answer)
     }
 }

@@ -164,6 +164,24 @@ impl Wallet {
         self.send(Some(idempotency_key), payee, amount, memo.as_ref(), wait.into()).await
     }
 
+    /// Buys gas for `amount`: for an object, or for a key in the shard of [`Connection::registry`]. It is a payment to that registry, and
+    /// fails as [`pay`](Self::pay) does.
+    pub async fn buy_gas(&self, holder: Address, amount: u64) -> Result<Payment> {
+        self.buy(holder, amount, " gas").await
+    }
+
+    /// Like [`buy_gas`](Self::buy_gas), but buys as many units of storage as the amount pays for. The rest comes back.
+    pub async fn buy_storage(&self, holder: Address, amount: u64) -> Result<Payment> {
+        self.buy(holder, amount, "").await
+    }
+
+    async fn buy(&self, holder: Address, amount: u64, goods: &str) -> Result<Payment> {
+        holder.within(self.connection.network().await?.prefix())?;
+        let connection = if holder.raw().is_object() { self.connection.near(holder) } else { self.connection.clone() };
+        let memo = holder.to_string().rsplit('1').next().unwrap_or_default().to_owned() + goods;
+        self.pay(connection.registry().await?, amount, memo, None).await
+    }
+
     /// The payments whose outcome no caller has received, in seq order.
     pub async fn open_payments(&self) -> Result<Vec<OpenPayment>> {
         let (network, journal) = self.open().await?;

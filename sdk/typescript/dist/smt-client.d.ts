@@ -51,6 +51,8 @@ interface Unsigned {
     method: number;
     arguments: Uint8Array;
     fuel: number;
+    /** The signer's gas pays for it, as for every call of the registry. Otherwise the object pays. */
+    payer?: "caller" | undefined;
     /** It must not be finished after a restart. */
     skipsJournal?: boolean;
 }
@@ -95,7 +97,7 @@ interface NodeInfo {
     object: string;
     /** Address of the registry of the node's shard. */
     registry: string;
-    /** `prices` is absent if payments and storage are free. */
+    /** `prices` is absent if payments, storage and calls are free. */
     limits?: {
         fuel_per_second: string;
         bytes_per_second: string;
@@ -156,7 +158,8 @@ declare class Connection {
     subscribe(request: () => object, event: (event: any) => void, failed: (error: SmtError) => void, login?: LoginOptions): () => void;
     /**
      * Publishes a program in the shard of the present endpoint, unless it is there already. Returns its hash in hex.
-     * `module`: the WebAssembly that `smt-node object build` makes. Fails with `no_quota` if the signer has to buy storage first.
+     * `module`: the WebAssembly that `smt-node object build` makes. Fails with `no_gas` or `state_full` if the signer has to buy gas or
+     * storage first: see `Wallet.buyGas`.
      */
     publish(module: Uint8Array, signer: Signer, options?: WaitOptions): Promise<string>;
     /** Creates an object of a published program, owned by the signer. Returns its address. It is a call, and fails as `SharedObject.change` does. */
@@ -165,6 +168,10 @@ declare class Connection {
     createWith<A extends unknown[]>(program: string, signer: Signer, form: Form<A>, values: A, options?: CreateOptions): Promise<Address>;
     /** Makes another key, or an object of the same family, the owner of an object. The signer must be its owner now. */
     handOver(object: Address, owner: Address, signer: Signer, options?: WaitOptions): Promise<void>;
+    /** The gas of an object, or that of a key in the endpoint's shard. */
+    gas(address: Address, options?: WaitOptions): Promise<Gas>;
+    /** Moves gas from the signer's balance in the shard of an object to that object. */
+    giveGas(object: Address, gas: bigint, signer: Signer, options?: WaitOptions): Promise<void>;
     /** The calls in the journal whose outcome no caller has received, oldest first. Those that this connection is sending are left out. */
     openCalls(options?: WaitOptions): Promise<OpenCall[]>;
     /**
@@ -296,6 +303,34 @@ type Type = "unit" | "bool" | `${"u" | "i"}${8 | 16 | 32 | 64 | 128}` | "f32" | 
 declare function formOf(type: Type): Form<any>;
 /** What somebody else has written: without characters that change the order or the look of what follows. Those that texts need stay. */
 declare const foreign: (text: string) => string;
+/** The gas that a key or an object can use. It is the endpoint's word. */
+interface Gas {
+    /** Whose gas it is: the address itself, or the object that has created it. */
+    sponsor: Address;
+    balance: bigint;
+    /** The part of the balance that guests cannot use. */
+    kept: bigint;
+    /** How much gas a second the sponsor spends on each member. */
+    memberRate: bigint;
+    /** How much it spends on all guests together. */
+    guestsRate: bigint;
+}
+/** What a call would cost. */
+interface Cost {
+    fuel: bigint;
+    /** What it would cost on a network with prices. */
+    gas: bigint;
+    /** The price of that gas in base units; 0 without prices. */
+    price: bigint;
+}
+/** What a call would do if it ran now: its cost, and either `answer` or `error`. It is the endpoint's word. */
+type Simulation<T> = Cost & ({
+    answer: T;
+    error?: undefined;
+} | {
+    answer?: undefined;
+    error: SmtError;
+});
 /** A payment from or to an account. It is the endpoint's word: rely on `incoming` or a receipt before you deliver goods. */
 interface HistoryEntry {
     /** In hex. */
@@ -523,6 +558,11 @@ interface PayingOptions extends WaitOptions {
     /** As in `Wallet.pay`. */
     idempotencyPeriod?: number | undefined;
 }
+/** The options of an object's client. */
+interface ClientOptions {
+    /** The signer's own gas pays for its calls. By default the object pays. Calls with different payers may overtake each other. */
+    ownGas?: boolean | undefined;
+}
 /** An event with its declared type. */
 interface ObjectEvent<T> {
     value: T;
@@ -545,14 +585,14 @@ interface ObjectProof {
 declare class SharedObject {
     #private;
     /** Without a signer it can only read. With one, it logs in when a getter or a closed network asks who is reading. */
-    constructor(connection: Connection, address: Address, signer?: Signer);
+    constructor(connection: Connection, address: Address, signer?: Signer, { ownGas }?: ClientOptions);
     get objectAddress(): Address;
     /**
      * Calls a method that may change the object. It takes effect at most once, however often connections and nodes fail meanwhile.
      *
      * `timeout`, `unreachable`, `cancelled` and `closed` mean that nothing was sent. Once the call is signed, it fails with `outcome_unknown`
      * instead. If it cannot run within two minutes, it fails with `operation_expired`, without effect. By default it waits 30 seconds for an
-     * endpoint, and 150 seconds for the outcome.
+     * endpoint, and 150 seconds for the outcome. If nobody pays for it, it fails with `no_gas`, or with `rate_used_up` unless waiting helps.
      */
     change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Promise<T>;
     /**
@@ -560,6 +600,10 @@ declare class SharedObject {
      * is verified. It is stored in the connection's `Journal`, or else in the default one.
      */
     changePaying<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: PayingOptions): Promise<T>;
+    /** Tries a mutator of a generated client, as in `chat.simulate("post", "hello")`. See `simulateChange`. */
+    simulate<C extends Record<K, (...values: any[]) => Promise<unknown>>, K extends string>(this: C, name: K, ...values: Parameters<C[K]>): Promise<Simulation<Awaited<ReturnType<C[K]>>>>;
+    /** Tries a call of `change` as the client's signer, which logs in for it. This changes nothing and costs nothing. */
+    simulateChange<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Promise<Simulation<T>>;
     /** Calls a method that only reads. `options` apply to reading it once. */
     ask<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Answer<T>;
     /** Proves the value under a key of the object's state, or that there is none. The proof is not checked here. */
@@ -599,6 +643,10 @@ interface Operation {
     /** The lines that the program has logged. */
     log: string[];
     sent: Sent[];
+    /** The gas that it has cost. Absent without prices. */
+    gas?: bigint;
+    /** Present if the caller's own gas has paid for it. */
+    payer?: "caller";
 }
 /** An event of an operation, without its type. */
 interface Emitted {
@@ -800,6 +848,11 @@ interface PayOptions extends WaitOptions {
     /** By default `final` if the payee is a key. A payment to an object waits for the object's outcome, unless this is `final`. */
     wait?: Stage;
 }
+/** The options of buying gas or storage. */
+interface BuyOptions extends WaitOptions {
+    /** A key gets it in the shard of this address. By default that is the endpoint's shard. */
+    near?: Address | undefined;
+}
 /** A payment of this wallet whose receipt has been verified. */
 interface Payment extends FinalPayment {
     /** The stage that was awaited. `final` is proven, and so is `credited` for an object; otherwise it is the endpoint's word. */
@@ -875,6 +928,10 @@ declare class Wallet {
     incoming(options?: IncomingOptions): AsyncGenerator<IncomingPayment, void>;
     /** Takes money from the faucet of a development or test network. It is tried once. */
     faucet(amount?: bigint, options?: WaitOptions): Promise<void>;
+    /** Buys gas for `amount`, for an object or a key. It is a payment to a registry, and fails as `pay` does. */
+    buyGas(holder: Address, amount: bigint, options?: BuyOptions): Promise<Payment>;
+    /** Like `buyGas`, but buys as many units of storage as the amount pays for. The rest comes back. */
+    buyStorage(holder: Address, amount: bigint, options?: BuyOptions): Promise<Payment>;
 }
 export { BrowserKey };
 export { type CallJournal, type FinishedCall, type OpenCall };
@@ -882,8 +939,9 @@ export { decode, encode, type Plain };
 export { Connection, type ConnectionOptions, type NodeInfo };
 export { SmtError };
 export { type Address, foreign, type Form, formOf, t, type Type };
+export { type Cost, type Gas, type Simulation };
 export { addressBytes, addressOf, addressPrefix, addressText, Key, type Signer };
-export { type Answer, type ObjectEvent, type ObjectProof, type PayingOptions, SharedObject };
+export { type Answer, type ClientOptions, type ObjectEvent, type ObjectProof, type PayingOptions, SharedObject };
 export { type Emitted, type Operation, type Sent };
 export { type CreateOptions, programHash };
 export { type Stream };
@@ -899,4 +957,4 @@ export { type HistoryEntry, type IncomingOptions, type IncomingPayment };
 export { Journal };
 export { type Currency, type Network, type Prices, verifyGenesis };
 export { type FinalPayment, type Refusal };
-export { type FinishedPayment, type OpenPayment, type Payment, type PayOptions, type Stage, Wallet, type WalletOptions };
+export { type BuyOptions, type FinishedPayment, type OpenPayment, type Payment, type PayOptions, type Stage, Wallet, type WalletOptions };

@@ -3,6 +3,10 @@
 // The calls of one key to one object run in the order in which they were made, because they share a lane. A new lane begins after a call that
 // is not known to have run, because those behind it may wait in vain, and after an idle minute, because the shard forgets a lane whose calls
 // have all expired.
+//
+// An endpoint can turn a call away, because nobody pays for it or because it has failed a guest's trial. That ends the call only if no other
+// attempt may have been accepted, or once the call has expired. It would also strand the calls behind it, so a guest signs one at a time.
+import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 import { shardOf } from "./committee.js";
 import { type Connection } from "./connection.js";
@@ -46,6 +50,8 @@ export interface Unsigned {
   method: number;
   arguments: Uint8Array;
   fuel: number;
+  /** The signer's gas pays for it, as for every call of the registry. Otherwise the object pays. */
+  payer?: "caller" | undefined;
   /** It must not be finished after a restart. */
   skipsJournal?: boolean;
 }
@@ -54,6 +60,16 @@ export interface Unsigned {
 interface Outcome {
   answer: Uint8Array;
   ordinal: bigint;
+  /** The object has paid for the caller as a guest. */
+  isGuest: boolean;
+}
+
+/** What the attempts to submit a call have shown so far. */
+interface Attempts {
+  /** An endpoint may have accepted the call. */
+  isInDoubt: boolean;
+  /** Why an endpoint has last turned it away. */
+  turnedAway?: SmtError;
 }
 
 /** Calls that run in the order of their seqs. Its number is random, so no other client with the same key uses it. */
@@ -61,13 +77,15 @@ interface Lane {
   number: Uint8Array;
   next: number;
   underWay: number;
+  /** The object pays for it on a network with prices, and no result has shown that the caller is a member or the owner. */
+  mayBeGuest: boolean;
   /** When its last call was signed, by the shard's time. */
   signedAt: number;
   /** Wakes the call that waits for room. */
   freed?: () => void;
 }
 
-/** The calls of one key to one object. */
+/** The calls of one key to one object, with one payer. */
 interface Line {
   /** Resolves when all calls so far are signed or have failed. */
   signed: Promise<void>;
@@ -146,7 +164,7 @@ export class Calls {
   /** Signs a call and sends it until it has an outcome. See `SharedObject.change` for the errors. */
   async make(signer: Signer, unsigned: Unsigned, options: WaitOptions = {}): Promise<Outcome> {
     const whole = new Deadline(options, Infinity);
-    const name = `${unsigned.object} ${bytesToHex(publicKeyOf(signer))}`;
+    const name = `${unsigned.object} ${bytesToHex(publicKeyOf(signer))} ${unsigned.payer}`;
     const line = this.#lines.get(name) ?? { signed: Promise.resolve() };
     this.#lines.set(name, line);
 
@@ -157,7 +175,9 @@ export class Calls {
     try {
       // An expired call is answered with its outcome, so it is worth sending for a little longer.
       const deadline = options.timeout === undefined ? new Deadline(options, CALL_MS + PATIENCE_MS) : whole;
-      return await this.#deliver(network, call, deadline, unsigned.skipsJournal);
+      const outcome = await this.#deliver(network, call, deadline, { isInDoubt: false }, unsigned.skipsJournal);
+      lane.mayBeGuest = outcome.isGuest && network.prices !== undefined;
+      return outcome;
     } catch (error) {
       const hasRun = this.saw(call.object, error as SmtError);
       if (!hasRun && line.lane === lane) line.lane = clock.last = undefined;
@@ -196,7 +216,7 @@ export class Calls {
     const finish = async (call: OpenCall): Promise<FinishedCall> => {
       const network = await this.#connection.network();
       try {
-        return { call, answer: (await this.#deliver(network, call, deadline)).answer };
+        return { call, answer: (await this.#deliver(network, call, deadline, { isInDoubt: true })).answer };
       } catch (thrown) {
         const error = thrown as SmtError;
         this.saw(call.object, error);
@@ -212,10 +232,12 @@ export class Calls {
   async #sign(signer: Signer, unsigned: Unsigned, line: Line, turn: Promise<void>, reach: Deadline, whole: Deadline) {
     const network = await this.#connection.network(reach);
     const object = addressBytes(unsigned.object, network.address_prefix);
-    const clock = this.#clockOf(shardOf(object, network.level), unsigned.object);
+    const shard = shardOf(object, network.level);
+    const callerPays = unsigned.payer === "caller" || equalBytes(object, network.registry(shard));
+    const clock = this.#clockOf(shard, unsigned.object);
     const aheadMs = await this.#aheadMs(clock, reach);
     await this.#link.until(turn, whole);
-    const lane = await this.#laneWithRoom(line, aheadMs, whole);
+    const lane = await this.#laneWithRoom(line, aheadMs, network.prices !== undefined && !callerPays, whole);
     whole.check();
     const signedAt = Date.now() + aheadMs;
     const record = concatBytes(
@@ -226,6 +248,7 @@ export class Calls {
       little(8, lane.next),
       little(8, BigInt(signedAt + CALL_MS) * 1000n),
       little(8, unsigned.fuel),
+      little(1, callerPays ? 1 : 0),
       little(4, unsigned.method),
       little(4, unsigned.arguments.length),
       unsigned.arguments,
@@ -244,12 +267,12 @@ export class Calls {
     return { network, call, lane, clock };
   }
 
-  async #laneWithRoom(line: Line, aheadMs: number, deadline: Deadline): Promise<Lane> {
+  async #laneWithRoom(line: Line, aheadMs: number, mayBeGuest: boolean, deadline: Deadline): Promise<Lane> {
     for (;;) {
       const now = Date.now() + aheadMs;
       if (line.lane?.underWay === 0 && now > line.lane.signedAt + CALL_MS / 2) line.lane = undefined;
-      const lane = (line.lane ??= { number: crypto.getRandomValues(new Uint8Array(8)), next: 0, underWay: 0, signedAt: now });
-      if (lane.underWay < UNDER_WAY_MAX) return lane;
+      const lane = (line.lane ??= { number: crypto.getRandomValues(new Uint8Array(8)), next: 0, underWay: 0, mayBeGuest, signedAt: now });
+      if (lane.underWay < (lane.mayBeGuest ? 1 : UNDER_WAY_MAX)) return lane;
       await this.#link.until(new Promise<void>((wake) => (lane.freed = wake)), deadline);
     }
   }
@@ -275,18 +298,20 @@ export class Calls {
   }
 
   /** Sends the same bytes until they have an outcome, and then removes them from the journal. Throws only `SmtError`. */
-  async #deliver(network: Network, call: OpenCall, deadline: Deadline, skipsJournal = false): Promise<Outcome> {
+  async #deliver(network: Network, call: OpenCall, deadline: Deadline, attempts: Attempts, skipsJournal = false): Promise<Outcome> {
     this.#sending.add(call.id);
     try {
-      const outcome = await this.#submit(call, deadline);
+      const outcome = await this.#submit(call, deadline, attempts);
       if (!skipsJournal) await this.#forget(network, call);
       return outcome;
     } catch (thrown) {
-      const error = thrown as SmtError;
+      const [last, { isInDoubt, turnedAway }] = [thrown as SmtError, attempts];
+      const error = turnedAway && (!isInDoubt || last.is("operation_expired")) ? turnedAway : last;
       // From here on, no error may read as "nothing was sent", even if an endpoint has chosen its word.
       if (error.retryable || error.is("cancelled", "closed", "unreachable", "wrong_network", ...FORGOTTEN)) {
-        const details = { id: call.id, operation: call.operation, cause: error.kind };
-        throw new SmtError("outcome_unknown", `the call is signed and may have run, or may still run: ${error.message}`, false, details);
+        const cause = error.is("timeout") && turnedAway ? turnedAway : error;
+        const details = { id: call.id, operation: call.operation, cause: cause.kind };
+        throw new SmtError("outcome_unknown", `the call is signed and may have run, or may still run: ${cause.message}`, false, details);
       }
       await this.#forget(network, call);
       throw error;
@@ -295,17 +320,26 @@ export class Calls {
     }
   }
 
-  #submit({ id, object, operation }: OpenCall, deadline: Deadline): Promise<Outcome> {
+  #submit({ id, object, operation }: OpenCall, deadline: Deadline, attempts: Attempts): Promise<Outcome> {
     let forgotten = this.#link.endpoints > 1 ? FORGOTTEN_MAX : 0;
-    const failed = (error: SmtError) => {
+    const failed = (error: SmtError, wasInDoubt: boolean) => {
+      if (isTurnedAway(error) || error.is("rate_limited", "unreachable")) attempts.isInDoubt = wasInDoubt;
+      if (isTurnedAway(error)) {
+        const copy = (retryable: boolean) => new SmtError(error.kind, error.message, retryable, error.details, undefined, error.refused);
+        // Its caller must not repeat it blindly, because that would sign a second call on an endpoint's word.
+        attempts.turnedAway = copy(false);
+        throw copy(wasInDoubt || (error.is("rate_used_up") && !(Number(error.details.retry_after_ms) >= deadline.leftMs)));
+      }
       // At `seq_conflict` ours may still win in other replicas. Others may know what one replica has forgotten.
       const isOpen = error.is("seq_conflict", "wrong_network") || (error.is(...FORGOTTEN) && forgotten-- > 0);
       throw isOpen ? new SmtError(error.kind, error.message, true, error.details) : error;
     };
     return this.#connection.repeat(async () => {
-      const reply = await this.#connection.call("smt_submitOperation", { operation }).catch(failed);
+      const wasInDoubt = attempts.isInDoubt;
+      attempts.isInDoubt = true;
+      const reply = await this.#connection.call("smt_submitOperation", { operation }).catch((error) => failed(error, wasInDoubt));
       if ((reply.id ?? id) !== id) throw badReply("it is about another call");
-      const outcome = { answer: bytesField(reply, "answer"), ordinal: u64Field(reply, "ordinal") };
+      const outcome = { answer: bytesField(reply, "answer"), ordinal: u64Field(reply, "ordinal"), isGuest: reply.guest === true };
       this.saw(object, outcome.ordinal);
       return outcome;
     }, deadline);
@@ -317,14 +351,17 @@ export class Calls {
   }
 }
 
+/** Whether the endpoint has not accepted a call because nobody pays for it, or because it has failed a guest's trial. */
+const isTurnedAway = (error: SmtError): boolean => (error.is("no_gas", "rate_used_up") || "tried" in error.details) && !("ordinal" in error.details);
+
 /** Reads a signed operation: "Operation" in `docs/reference/formats.md`. */
 function openCall(signed: Uint8Array, { address_prefix }: Network): OpenCall {
   return {
     id: bytesToHex(digest(DOMAIN, signed.subarray(0, -64))),
     object: addressText(signed.subarray(4, 36), address_prefix),
     caller: addressOf(signed.subarray(36, 68), address_prefix),
-    method: new DataView(signed.buffer, signed.byteOffset).getUint32(100, true),
-    arguments: signed.slice(108, -64),
+    method: new DataView(signed.buffer, signed.byteOffset).getUint32(101, true),
+    arguments: signed.slice(109, -64),
     operation: bytesToHex(signed),
   };
 }

@@ -5,15 +5,16 @@ import { distrust } from "./distrust.js";
 import { GenesisDownload } from "./download.js";
 import { badReply, notify, SmtError } from "./error.js";
 import { type Address, type Form, t } from "./form.js";
+import { type Gas, readGas } from "./gas.js";
 import { history, type HistoryEntry, incoming, type IncomingOptions, type IncomingPayment } from "./history.js";
 import { Journal } from "./journal.js";
-import { hex32, publicKeyOf, type Signer } from "./key.js";
+import { addressBytes, hex32, publicKeyOf, type Signer } from "./key.js";
 import { closed, Link } from "./link.js";
 import { type LoginOptions, Logins } from "./login.js";
 import { Network, verifyGenesis } from "./network.js";
 import { bindMethods } from "./reactive.js";
 import { type FinalPayment } from "./receipt.js";
-import { create, type CreateOptions, handOver, publish } from "./registry.js";
+import { create, type CreateOptions, giveGas, handOver, publish } from "./registry.js";
 import { repeat } from "./retry.js";
 import { Subscriptions, type Topic } from "./subscriptions.js";
 import { Deadline, shared, type WaitOptions } from "./wait.js";
@@ -50,7 +51,7 @@ export interface NodeInfo {
   object: string;
   /** Address of the registry of the node's shard. */
   registry: string;
-  /** `prices` is absent if payments and storage are free. */
+  /** `prices` is absent if payments, storage and calls are free. */
   limits?: { fuel_per_second: string; bytes_per_second: string; prices?: { fee: string; unit_price: string; units_max: number; unit_bytes: number } };
   faucet?: { address: string; amount_default: string; amount_max: string };
 }
@@ -216,7 +217,8 @@ export class Connection {
 
   /**
    * Publishes a program in the shard of the present endpoint, unless it is there already. Returns its hash in hex.
-   * `module`: the WebAssembly that `smt-node object build` makes. Fails with `no_quota` if the signer has to buy storage first.
+   * `module`: the WebAssembly that `smt-node object build` makes. Fails with `no_gas` or `state_full` if the signer has to buy gas or
+   * storage first: see `Wallet.buyGas`.
    */
   publish(module: Uint8Array, signer: Signer, options?: WaitOptions): Promise<string> {
     return publish(this, module, signer, options);
@@ -235,6 +237,17 @@ export class Connection {
   /** Makes another key, or an object of the same family, the owner of an object. The signer must be its owner now. */
   handOver(object: Address, owner: Address, signer: Signer, options?: WaitOptions): Promise<void> {
     return handOver(this, object, owner, signer, options);
+  }
+
+  /** The gas of an object, or that of a key in the endpoint's shard. */
+  async gas(address: Address, options?: WaitOptions): Promise<Gas> {
+    addressBytes(address);
+    return this.repeat(async () => readGas(await this.call("smt_getGas", { address })), options);
+  }
+
+  /** Moves gas from the signer's balance in the shard of an object to that object. */
+  giveGas(object: Address, gas: bigint, signer: Signer, options?: WaitOptions): Promise<void> {
+    return giveGas(this, object, gas, signer, options);
   }
 
   /** The calls in the journal whose outcome no caller has received, oldest first. Those that this connection is sending are left out. */

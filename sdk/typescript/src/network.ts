@@ -1,7 +1,7 @@
 // A network as its genesis file defines it, verified against the genesis hash.
 import { bytesToNumberBE, numberToBytesBE } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes, isBytes } from "@noble/hashes/utils.js";
-import { Committee, RECORD_BYTES, REPLICAS_MAX, Succession } from "./committee.js";
+import { Committee, RECORD_BYTES, REPLICAS_MAX, shardOf, Succession } from "./committee.js";
 import { halves, poseidon } from "./element.js";
 import { SmtError } from "./error.js";
 import { isHistoryReceipt, readHistoryReceipt } from "./history-receipt.js";
@@ -67,6 +67,7 @@ export class Network {
   readonly verifyingKey?: { bytes: Uint8Array; hash: Uint8Array };
   readonly #members: Uint8Array[][];
   readonly #successions = new Map<number, Succession>();
+  readonly #registries = new Map<number, Uint8Array>();
 
   /** `root` and `keyHash`: the two inputs of the genesis hash that are not read from the file. @internal */
   constructor(file: Uint8Array, root: Uint8Array, keyHash: Uint8Array) {
@@ -126,6 +127,13 @@ export class Network {
     });
   }
 
+  /** The address of the registry of the shard with this index. @internal */
+  registry(shard: number): Uint8Array {
+    const address = this.#registries.get(shard) ?? registryAddress(this.level, shard);
+    this.#registries.set(shard, address);
+    return address;
+  }
+
   /** The known committees of the shard with this index. @internal */
   succession(shard: number): Succession {
     let succession = this.#successions.get(shard);
@@ -150,4 +158,13 @@ export function verifyGenesis(reply: unknown, expected?: string): Network {
   });
   if (expected === undefined || network.hash === expected.toLowerCase()) return network;
   throw new SmtError("wrong_network", `the endpoint belongs to another network, whose genesis hash is ${network.hash}`);
+}
+
+/** A shard's built-in objects have the first two candidates that lie in it. The second is the registry. */
+function registryAddress(level: number, shard: number): Uint8Array {
+  for (let [number, found] = [0, 0]; ; number++) {
+    const half = digest("smt 2026-12-22 built-in object", concatBytes(little(1, level), little(4, shard), little(4, number))).subarray(0, 16);
+    const address = concatBytes(half, half.map((byte) => ~byte));
+    if (shardOf(address, level) === shard && ++found === 2) return address;
+  }
 }

@@ -6,6 +6,7 @@ import { type Connection } from "./connection.js";
 import { isKind } from "./distrust.js";
 import { SmtError } from "./error.js";
 import { type Address, type Form, t } from "./form.js";
+import { readCost, type Simulation } from "./gas.js";
 import { addressBytes, addressPrefix, publicKeyOf, type Signer } from "./key.js";
 import { type LoginOptions } from "./login.js";
 import { type Operation, readOperation, readOutcome } from "./operation.js";
@@ -40,11 +41,18 @@ export interface PayingOptions extends WaitOptions {
   idempotencyPeriod?: number | undefined;
 }
 
+/** The options of an object's client. */
+export interface ClientOptions {
+  /** The signer's own gas pays for its calls. By default the object pays. Calls with different payers may overtake each other. */
+  ownGas?: boolean | undefined;
+}
+
 /** What a client is made of. It has no such members, because their names would be lost to programs. @internal */
 export interface Parts {
   connection: Connection;
   address: Address;
   signer: Signer | undefined;
+  payer: Unsigned["payer"];
   key(): string;
 }
 
@@ -85,14 +93,15 @@ export class SharedObject {
   readonly #login: LoginOptions;
 
   /** Without a signer it can only read. With one, it logs in when a getter or a closed network asks who is reading. */
-  constructor(connection: Connection, address: Address, signer?: Signer) {
+  constructor(connection: Connection, address: Address, signer?: Signer, { ownGas }: ClientOptions = {}) {
     bindMethods(this);
     addressBytes(address);
     this.#connection = connection;
     this.#address = address.toLowerCase();
     this.#login = { signer };
-    const key = () => `${connection.number} ${this.#address} ${signer ? bytesToHex(publicKeyOf(signer)) : ""}`;
-    Object.defineProperty(this, PARTS, { value: (): Parts => ({ connection, address: this.#address, signer, key }) });
+    const payer = ownGas ? "caller" : undefined;
+    const key = () => `${connection.number} ${this.#address} ${signer ? bytesToHex(publicKeyOf(signer)) : ""}${payer ?? ""}`;
+    Object.defineProperty(this, PARTS, { value: (): Parts => ({ connection, address: this.#address, signer, payer, key }) });
   }
 
   get objectAddress(): Address {
@@ -104,11 +113,11 @@ export class SharedObject {
    *
    * `timeout`, `unreachable`, `cancelled` and `closed` mean that nothing was sent. Once the call is signed, it fails with `outcome_unknown`
    * instead. If it cannot run within two minutes, it fails with `operation_expired`, without effect. By default it waits 30 seconds for an
-   * endpoint, and 150 seconds for the outcome.
+   * endpoint, and 150 seconds for the outcome. If nobody pays for it, it fails with `no_gas`, or with `rate_used_up` unless waiting helps.
    */
   change<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options?: WaitOptions): Promise<T> {
     const make = async () => {
-      const call = this.#encode(method, form, values);
+      const call = { ...this.#encode(method, form, values), payer: partsOf(this).payer };
       const { answer, ordinal } = await this.#connection.calls().make(signerOf(partsOf(this)), call, options);
       succeeded.set(made, { object: this.#address, ordinal });
       return this.#decode(returns, answer);
@@ -134,6 +143,33 @@ export class SharedObject {
       return this.#decode(returns, answer!, { id });
     };
     return make();
+  }
+
+  /** Tries a mutator of a generated client, as in `chat.simulate("post", "hello")`. See `simulateChange`. */
+  async simulate<C extends Record<K, (...values: any[]) => Promise<unknown>>, K extends string>(
+    this: C,
+    name: K,
+    ...values: Parameters<C[K]>
+  ): Promise<Simulation<Awaited<ReturnType<C[K]>>>> {
+    const refuse = (): never => {
+      throw new SmtError("invalid_value", "`simulate` takes the name of a mutator of the generated client");
+    };
+    // The method runs on a stand-in that can do nothing but simulate.
+    const { simulateChange } = this as unknown as SharedObject;
+    const standIn = new Proxy({}, { get: (_, verb) => (verb === "change" || verb === "changePaying" ? simulateChange : refuse()) });
+    const method = name in SharedObject.prototype ? undefined : Object.getPrototypeOf(this)[name];
+    return typeof method === "function" ? method.apply(standIn, values) : refuse();
+  }
+
+  /** Tries a call of `change` as the client's signer, which logs in for it. This changes nothing and costs nothing. */
+  async simulateChange<A extends unknown[], T>(method: number, form: Form<A>, values: A, returns: Form<T>, options: WaitOptions = {}): Promise<Simulation<T>> {
+    if ((options as PayingOptions).pay) throw new SmtError("invalid_value", "a call with money cannot be simulated");
+    const params = { object: this.#address, method, arguments: bytesToHex(this.#encode(method, form, values).arguments) };
+    const tried = await this.#connection.repeat(async () => {
+      const reply = await this.#connection.call("smt_simulate", params, { ...this.#login, needsLogin: true });
+      return { ...readOutcome(reply), ...readCost(reply) };
+    }, options);
+    return "error" in tried ? tried : { ...tried, answer: this.#decode(returns, tried.answer) };
   }
 
   /** Calls a method that only reads. `options` apply to reading it once. */

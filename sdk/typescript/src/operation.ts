@@ -30,6 +30,10 @@ export interface Operation {
   /** The lines that the program has logged. */
   log: string[];
   sent: Sent[];
+  /** The gas that it has cost. Absent without prices. */
+  gas?: bigint;
+  /** Present if the caller's own gas has paid for it. */
+  payer?: "caller";
 }
 
 /** An event of an operation, without its type. */
@@ -77,6 +81,8 @@ export function readOperation(record: any): Operation {
     events: listField(record, "events").map(readEmitted),
     log,
     sent: listField(record, "sent").map(readSent),
+    ...(record.gas !== undefined && { gas: u64Field(record, "gas") }),
+    ...(record.payer === "caller" && { payer: "caller" }),
   };
 }
 

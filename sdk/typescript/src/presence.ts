@@ -169,14 +169,14 @@ class Member {
 
   /** Makes sure that the present socket has a recent will. Returns its session. */
   async #deposit(options: WaitOptions): Promise<bigint> {
-    const [{ connection, address }, { generation }, signedAt] = [this.#parts, this.#link, Date.now()];
+    const [{ connection, address, payer }, { generation }, signedAt] = [this.#parts, this.#link, Date.now()];
     if (this.#will && this.#will.generation !== generation) {
       this.#abandoned ??= this.#will.session;
       this.#will = undefined;
     }
     if (this.#will && Math.abs(signedAt - this.#will.signedAt) < RENEWAL_MS) return this.#will.session;
     const session = this.#will?.session ?? crypto.getRandomValues(new BigUint64Array(1))[0]!;
-    const signing = connection.calls().signAlone(this.#signer, unsigned(address, LEAVE, [session]), options);
+    const signing = connection.calls().signAlone(this.#signer, { ...unsigned(address, LEAVE, [session]), payer }, options);
     const operation = await signing.catch((error) => Promise.reject(signerError(error)));
     this.#link.expect(generation);
     await connection.call("smt_setWill", { name: String(session), operation });
@@ -196,6 +196,7 @@ class Member {
   }
 
   async #call(method: number, values: Plain[], options: WaitOptions): Promise<void> {
-    await this.#parts.connection.calls().make(this.#signer, { ...unsigned(this.#parts.address, method, values), skipsJournal: true }, options);
+    const { connection, address, payer } = this.#parts;
+    await connection.calls().make(this.#signer, { ...unsigned(address, method, values), payer, skipsJournal: true }, options);
   }
 }

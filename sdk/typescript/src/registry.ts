@@ -1,11 +1,11 @@
-// Publishes programs, creates objects and hands them over: "The registry" in `docs/reference/formats.md`.
-import { bytesToHex, concatBytes, isBytes } from "@noble/hashes/utils.js";
+// Publishes programs, creates objects, hands them over and gives them gas: "The registry" in `docs/reference/formats.md`.
+import { bytesToHex, isBytes } from "@noble/hashes/utils.js";
 import { decode, encode, type Plain } from "./cbor.js";
 import { shardOf } from "./committee.js";
 import { type Connection } from "./connection.js";
 import { badReply, SmtError } from "./error.js";
-import { type Address } from "./form.js";
-import { addressBytes, addressText, digest, hex32, little, type Signer } from "./key.js";
+import { type Address, t } from "./form.js";
+import { addressBytes, addressText, digest, hex32, type Signer } from "./key.js";
 import { unsigned } from "./object.js";
 import { bytesField, textField } from "./reply.js";
 import { overall, type WaitOptions } from "./wait.js";
@@ -15,7 +15,7 @@ export interface CreateOptions extends WaitOptions {
   near?: Address | undefined;
 }
 
-const [UPLOAD, PUBLISH, CREATE, HAND_OVER] = [1, 2, 3, 12];
+const [UPLOAD, PUBLISH, CREATE, HAND_OVER, GIVE_GAS] = [1, 2, 3, 12, 13];
 const MODULE_BYTES_MAX = 512 << 10;
 const PART_BYTES = 64_000;
 const FUEL = 60_000_000;
@@ -59,6 +59,13 @@ export async function handOver(connection: Connection, object: Address, owner: A
   await (await registryOf(connection, signer, wait, values[0]))(HAND_OVER, ...values);
 }
 
+/** See `Connection.giveGas`. @internal */
+export async function giveGas(connection: Connection, object: Address, gas: bigint, signer: Signer, options?: WaitOptions): Promise<void> {
+  const [amount, wait] = [t.u64.write(gas, ""), overall(options)];
+  const holder = addressBytes(object, (await connection.network(wait)).address_prefix);
+  await (await registryOf(connection, signer, wait, holder))(GIVE_GAS, holder, amount);
+}
+
 function isPublished(connection: Connection, program: string, options: WaitOptions): Promise<boolean> {
   return connection.repeat(async () => {
     try {
@@ -71,11 +78,12 @@ function isPublished(connection: Connection, program: string, options: WaitOptio
 }
 
 /**
- * A function that calls the registry in the shard of `beside`, or else in that of the endpoint. The address is computed here, or an endpoint
- * could have any object called.
+ * The registry in the shard of `beside`, or else in that of the endpoint. The address is computed here, or an endpoint could have any object
+ * called or paid. @internal
  */
-async function registryOf(connection: Connection, signer: Signer, options: WaitOptions, beside?: Uint8Array) {
-  const { level, address_prefix } = await connection.network(options);
+export async function findRegistry(connection: Connection, options: WaitOptions, beside?: Uint8Array): Promise<Address> {
+  const network = await connection.network(options);
+  const { level, address_prefix } = network;
   const shard = await connection.repeat(async () => {
     if (beside) return shardOf(beside, level);
     const info = await connection.call("smt_nodeInfo");
@@ -83,24 +91,21 @@ async function registryOf(connection: Connection, signer: Signer, options: WaitO
     if (trits.length !== level || !trits.every((trit) => /^[012]$/.test(trit))) throw badReply("it names no shard of this network");
     return trits.reduce((index, trit) => 3 * index + Number(trit), 0);
   }, options);
-  const object = addressText(registryAddress(level, shard), address_prefix);
+  return addressText(network.registry(shard), address_prefix);
+}
+
+/** A function that calls that registry. */
+async function registryOf(connection: Connection, signer: Signer, options: WaitOptions, beside?: Uint8Array) {
+  const object = await findRegistry(connection, options, beside);
   return async (method: number, ...values: Plain[]) => {
     try {
       return (await connection.calls().make(signer, { ...unsigned(object, method, values), fuel: FUEL }, options)).answer;
     } catch (error) {
-      if (error instanceof SmtError && ["no_quota", "state_full", "too_few_units"].includes(error.kind)) {
-        error.message += "; buy storage for the signer's key with `smt-node object fund`";
+      if (error instanceof SmtError && error.kind === "no_gas") error.message += "; in code, buy gas for the signer's key with `wallet.buyGas`";
+      if (error instanceof SmtError && ["state_full", "too_few_units"].includes(error.kind)) {
+        error.message += "; buy storage for the signer's key with `wallet.buyStorage` or `smt-node object fund`";
       }
       throw error;
     }
   };
-}
-
-/** A shard's built-in objects have the first two candidates that lie in it. The second is the registry. */
-function registryAddress(level: number, shard: number): Uint8Array {
-  for (let [number, found] = [0, 0]; ; number++) {
-    const half = digest("smt 2026-12-22 built-in object", concatBytes(little(1, level), little(4, shard), little(4, number))).subarray(0, 16);
-    const address = concatBytes(half, half.map((byte) => ~byte));
-    if (shardOf(address, level) === shard && ++found === 2) return address;
-  }
 }

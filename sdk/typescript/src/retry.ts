@@ -31,8 +31,8 @@ export async function repeat<T>(link: Link, attempt: () => Promise<T>, deadline:
       if (!(outcome instanceof SmtError)) return outcome.value;
       if (!outcome.retryable) throw outcome;
       cause = outcome;
-      // The next socket has had its own pause.
-      if (link.generation === generation) await link.until(sleep(Math.min(recover(link, cause, pauseMs), deadline.leftMs)), deadline);
+      // The next socket has had its own pause. A pause that is cut short outlasts the deadline, so that no attempt begins at the last moment.
+      if (link.generation === generation) await link.until(sleep(Math.min(recover(link, cause, pauseMs), deadline.leftMs + 10)), deadline);
     }
   } catch (error) {
     if (!(error instanceof SmtError && error.is("timeout"))) throw error;

@@ -13,6 +13,7 @@ import { type Entry, VOID } from "./payment-log.js";
 import { bindMethods } from "./reactive.js";
 import { isHex, Reader } from "./reader.js";
 import type { FinalPayment } from "./receipt.js";
+import { findRegistry } from "./registry.js";
 import { IDEMPOTENCY_PERIOD_MS, nonceOf } from "./search.js";
 import { type Outcome, Sender } from "./sender.js";
 import type { Release } from "./shelf.js";
@@ -36,6 +37,12 @@ export interface PayOptions extends WaitOptions {
   idempotencyPeriod?: number;
   /** By default `final` if the payee is a key. A payment to an object waits for the object's outcome, unless this is `final`. */
   wait?: Stage;
+}
+
+/** The options of buying gas or storage. */
+export interface BuyOptions extends WaitOptions {
+  /** A key gets it in the shard of this address. By default that is the endpoint's shard. */
+  near?: Address | undefined;
 }
 
 /** A payment of this wallet whose receipt has been verified. */
@@ -273,6 +280,26 @@ export class Wallet {
     if (amount !== undefined) t.u64.write(amount, "");
     const deadline = new Deadline(options);
     await this.#connection.call("smt_faucet", { address: await this.address(deadline), amount: amount?.toString() }, deadline);
+  }
+
+  /** Buys gas for `amount`, for an object or a key. It is a payment to a registry, and fails as `pay` does. */
+  buyGas(holder: Address, amount: bigint, options?: BuyOptions): Promise<Payment> {
+    return this.#buy(holder, amount, " gas", options);
+  }
+
+  /** Like `buyGas`, but buys as many units of storage as the amount pays for. The rest comes back. */
+  buyStorage(holder: Address, amount: bigint, options?: BuyOptions): Promise<Payment> {
+    return this.#buy(holder, amount, "", options);
+  }
+
+  async #buy(holder: Address, amount: bigint, goods: string, options: BuyOptions = {}): Promise<Payment> {
+    const deadline = new Deadline(options);
+    const { address_prefix } = await this.#connection.network(deadline);
+    const bytes = addressBytes(holder, address_prefix);
+    const near = options.near === undefined ? undefined : addressBytes(options.near, address_prefix);
+    const registry = await findRegistry(this.#connection, deadline, isObject(bytes) ? bytes : near);
+    const memo = addressText(bytes, address_prefix).slice(address_prefix.length + 1) + goods;
+    return this.pay(registry, amount, { memo, timeout: deadline.leftMs, signal: deadline.signal });
   }
 
   async #open(options?: WaitOptions): Promise<Sender> {

@@ -2,7 +2,7 @@
 // They reach it through an endpoint with TLS that the cases steer. sdk/cases/README.md explains the steps.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -33,11 +33,15 @@ interface Fault {
   kill?: boolean;
   /** The network is killed instead, once all clients are so far, and started again. */
   restart?: boolean;
-  /** The node does not get the call, and the client gets an empty result. */
+  /** The node does not get the call, and the client gets an empty result or the error of `refuse`. */
   swallow?: boolean;
+  /** It swallows every such call, until `end faults`. */
+  lasts?: boolean;
   /** This error comes instead. */
   refuse?: string;
   retryable?: boolean;
+  /** Of that error, if the call is swallowed. */
+  details?: object;
   /** These fields change. Null removes one. */
   change?: object;
 }
@@ -169,6 +173,7 @@ class Client {
     },
     "kill elsewhere": () => this.#elsewhere!.kill(),
     fault: (fault) => this.faults.push(fault),
+    "end faults": () => void this.faults.splice(0),
     endpoint: (plan) => (this.#plan = plan),
     cut: () => this.endpoint.cut(),
     meet: async (place) => {
@@ -195,6 +200,10 @@ class Client {
       bytes[place < 0 ? bytes.length + place : place]! ^= 1;
       return bytes.toString("hex");
     },
+    fees: async (...counts) => {
+      const { fee } = (await ask(network.urls[0]!, "smt_nodeInfo")).limits.prices;
+      return Object.fromEntries(counts.map((count) => [count, count * Number(fee)]));
+    },
     node: (method, params) => ask(network.urls[0]!, method, params),
   };
 
@@ -204,7 +213,10 @@ class Client {
   }
 
   async #answer(call: Call): Promise<Reply | void> {
-    if (this.faults[0]?.on === call.method && this.faults[0].swallow) return (this.faults.shift(), { result: {} });
+    if (this.faults[0]?.on === call.method && this.faults[0].swallow) {
+      const fault = this.faults[0].lasts ? this.faults[0] : this.faults.shift()!;
+      return fault.refuse ? { error: refuse(fault.refuse, fault.retryable, fault.details) } : { result: {} };
+    }
     const reply: Reply | void = await this.#plans[this.#plan](call);
     if (!reply) return;
     if (call.method === "smt_setWill") this.#wills.set(call.line, reply.result?.wills);
@@ -233,6 +245,15 @@ class Client {
 const options = { skip: skip || skipCompiler, concurrency: true };
 test("the common cases", options, (context) => runCases(context, "cases", 2));
 test("the cases of applications", options, (context) => runCases(context, "applications", 0, "--closed"));
+test("the cases of gas", options, (context) => runCases(context, "gas", 0, "--public-limits"));
+
+/** The flags with which a command pays for what it needs, from a new account. */
+async function buyer(url: string): Promise<string[]> {
+  const [key, file] = [Key.make(), `${FOLDER}/buyer.key`];
+  await ask(url, "smt_faucet", { address: key.address("smtdev"), wait: "credited" });
+  writeFileSync(file, key.export(), { mode: 0o600 });
+  return ["--key-file", file, "--yes"];
+}
 
 async function runCases(context: TestContext, file: string, restartsExpected: number, ...flags: string[]) {
   restarts = 0;
@@ -244,7 +265,7 @@ async function runCases(context: TestContext, file: string, restartsExpected: nu
   await command("object", "build", "../fixtures/sampler", "--out", SAMPLER);
   const objects = new Map<Language, string>();
   for (const language of LANGUAGES) {
-    objects.set(language, await publish("sampler", url));
+    objects.set(language, await publish("sampler", url, ...(file === "gas" ? await buyer(url) : [])));
     await prepare(language, `${FOLDER}/${language}`, objects.get(language)!, url);
   }
   const cases: { name: string; steps: Expectation[] }[] = JSON.parse(readFileSync(`../cases/${file}.json`, "utf8"));

@@ -185,10 +185,49 @@ test("a call without an outcome stays in the journal, and is finished as the sam
 test("an endpoint cannot have another object called as the registry", async (context) => {
   const server = await endpoint(context, {
     smt_nodeInfo: () => ({ ...nodeInfo(), registry: TABLE }),
-    smt_submitOperation: () => Promise.reject(refuse("no_quota")),
+    smt_submitOperation: () => Promise.reject(refuse("no_gas")),
   });
-  await assert.rejects(connect(context, [server.url]).connection.create("00".repeat(32), key), { kind: "no_quota", message: /smt-node object fund/ });
+  await assert.rejects(connect(context, [server.url]).connection.create("00".repeat(32), key), { kind: "no_gas", message: /wallet\.buyGas/ });
   assert.equal(addressText(Buffer.from(server.sent[0]!, "hex").subarray(4, 36), "smtdev"), REGISTRY);
+});
+
+test("the object pays, unless the client offers its own gas or calls the registry", async (context) => {
+  const server = await endpoint(context);
+  const { connection, client } = connect(context, [server.url]);
+  for (const caller of [client, new Client(connection, TABLE, key, { ownGas: true }), new Client(connection, REGISTRY, key)]) await caller.add(1);
+  assert.deepEqual(server.sent.map((operation) => Buffer.from(operation, "hex")[100]), [0, 1, 1]);
+});
+
+test("on a network with prices, calls wait unsigned until a result shows that the caller is no guest", async (context) => {
+  /** How many calls were in flight as each one arrived. The call with 13 fails its trial. */
+  const inFlight = async (hasPrices: boolean, guest: true | undefined, ownGas: boolean, amounts: number[]) => {
+    const [network, counter, counts] = [genesisOf({ hasPrices }), new Counter(), [] as number[]];
+    let count = 0;
+    const submit: Answers = async (method, params, ...rest) => {
+      counts.push(++count);
+      await sleep(200);
+      count--;
+      if (params.operation.slice(0, -128).endsWith("0d")) throw refuse("refused", false, { refusal: "unlucky", tried: "true" });
+      return { ...((await counter.answer(method, params, ...rest)) as object), guest };
+    };
+    const identity = { smt_nodeInfo: () => ({ ...nodeInfo(), genesis_hash: network.hash }), smt_getGenesis: () => network };
+    const { connection } = connect(context, [(await endpoint(context, { ...identity, smt_submitOperation: submit })).url]);
+    const client = new Client(connection, TABLE, key, { ownGas });
+    return { counts, answers: await Promise.all(amounts.map((by) => client.add(by).catch((error: SmtError) => error.kind))) };
+  };
+  assert.deepEqual(await inFlight(true, true, false, [1, 13, 2, 3]), { counts: [1, 1, 1, 1], answers: [1, "unlucky", 3, 6] });
+  assert.deepEqual(await inFlight(true, undefined, false, [1, 2, 3]), { counts: [1, 1, 2], answers: [1, 3, 6] });
+  assert.deepEqual((await inFlight(true, undefined, true, [1, 2, 3])).counts, [1, 2, 3]);
+  assert.deepEqual((await inFlight(false, undefined, false, [1, 2, 3])).counts, [1, 2, 3]);
+});
+
+test("a simulation signs no call, whatever it is given", async (context) => {
+  const server = await endpoint(context, { smt_simulate: () => ({ answer: "05", fuel: "1", gas: "2" }) });
+  const client = new Client(connect(context, [server.url]).connection, TABLE);
+  assert.deepEqual(await client.simulate("add", 5), { answer: 5, fuel: 1n, gas: 2n, price: 0n });
+  for (const name of ["total", "change", "constructor", "absent"]) await assert.rejects(client.simulate(name as "add", 5), { kind: "invalid_value" });
+  await assert.rejects(client.simulate("add", 5, { pay: 1n } as WaitOptions), { kind: "invalid_value" });
+  assert.deepEqual(server.sent, []);
 });
 
 test("watches fail as closed, whether they begin before or after", async (context) => {

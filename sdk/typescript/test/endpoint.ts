@@ -67,7 +67,7 @@ export function readPayment(hex: string) {
 /** The fields of a signed operation. */
 export function readOperation(hex: string) {
   const record = Buffer.from(hexToBytes(hex)).subarray(0, -SIGNATURE_BYTES);
-  return { id: bytesToHex(digest("smt 2026-12-22 operation", record)), network: record.readUInt32LE(0), arguments: record.toString("hex", 108) };
+  return { id: bytesToHex(digest("smt 2026-12-22 operation", record)), network: record.readUInt32LE(0), arguments: record.toString("hex", 109) };
 }
 
 /** The newest answer of a subscription, and whether the client was told another one. */

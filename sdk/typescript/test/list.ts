@@ -64,8 +64,8 @@ export class List {
   };
 
   async #operate(signed: Buffer) {
-    const [first, value] = decode(signed.subarray(108, -64)) as [number, unknown];
-    if (signed.readUInt32LE(100) !== 3) this.presence.push(value);
+    const [first, value] = decode(signed.subarray(109, -64)) as [number, unknown];
+    if (signed.readUInt32LE(101) !== 3) this.presence.push(value);
     else if (first !== 13) this.set([...this.rows, first]);
     const ordinal = String(this.#ordinal);
     if (this.delays.reply() > 0) await sleep(this.delays.reply());

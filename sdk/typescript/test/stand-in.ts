@@ -93,7 +93,7 @@ export class Counter {
     const place = `${lane} ${seq}`;
     const waits = this.#waiting.get(place);
     if (waits && waits.id !== id) throw refuse("seq_conflict");
-    if (seq >= this.#next.get(lane)! || !this.#next.has(lane)) this.#waiting.set(place, { id, by: (decode(bytes.slice(108, -64)) as Plain[])[0] as number });
+    if (seq >= this.#next.get(lane)! || !this.#next.has(lane)) this.#waiting.set(place, { id, by: (decode(bytes.slice(109, -64)) as Plain[])[0] as number });
     for (let wait = 0; wait < 100; wait++) {
       await new Promise((wake) => setTimeout(wake, 3 * Math.random()));
       this.#run(lane);

@@ -79,10 +79,10 @@ impl Account {
         sum(self.notes.iter().take(2).map(|note| note.amount))
     }
 
-    /// The most that one transfer can spend after merges. Each further note takes one merge, which costs the storage fee.
+    /// The most that one transfer can spend after merges. Each further note takes one merge, which costs `merge_fee`.
     #[must_use]
-    pub fn spendable(&self, storage_fee: Amount) -> Amount {
-        let further = self.notes.iter().skip(2).filter_map(|note| note.amount.checked_sub(storage_fee));
+    pub fn spendable(&self, merge_fee: Amount) -> Amount {
+        let further = self.notes.iter().skip(2).filter_map(|note| note.amount.checked_sub(merge_fee));
         sum(further.chain([self.at_hand()]))
     }
 

@@ -35,7 +35,7 @@ pub enum Order {
         /// It is public.
         memo: String,
     },
-    /// A withdrawal of the two largest notes, less the network's fee. It works even in a full pool.
+    /// A withdrawal of the two largest notes, less the gas fee and the network's fee. It works even in a full pool.
     Exit {
         /// The address of a key.
         payee: Address,
@@ -160,8 +160,8 @@ impl Plan {
         own: PrivateAddress,
     ) -> Result<(Plan, Amount), DraftError> {
         let at_hand = account.at_hand();
-        let storage_fee = Amount(pool.terms.storage_fee);
-        let merge = Plan { payment: Some((own, Amount::ZERO, [0; 64])), withdrawal: None, fees: storage_fee };
+        let transfer_fee = pool.transfer_fee();
+        let merge = Plan { payment: Some((own, Amount::ZERO, [0; 64])), withdrawal: None, fees: transfer_fee };
         let withdraw = |payee: &Address, amount, memo: &String| {
             Some(Withdrawal { payee: smt_object::Address(payee.0), amount, memo: memo.clone() })
         };
@@ -171,19 +171,20 @@ impl Plan {
                 Plan { payment: Some((*payee, *amount, memo)), withdrawal: None, ..merge }
             }
             Order::Withdraw { payee, amount, memo } => {
-                Plan { withdrawal: withdraw(payee, amount.0, memo), fees: sum([storage_fee, pool.fee]), ..merge }
+                Plan { withdrawal: withdraw(payee, amount.0, memo), fees: sum([transfer_fee, pool.fee]), ..merge }
             }
             Order::Exit { payee, memo } => {
-                let amount = at_hand.0.saturating_sub(pool.fee.0).max(1);
-                Plan { payment: None, withdrawal: withdraw(payee, amount, memo), fees: pool.fee }
+                let fees = sum([pool.gas_fee(), pool.fee]);
+                let amount = at_hand.0.saturating_sub(fees.0).max(1);
+                Plan { payment: None, withdrawal: withdraw(payee, amount, memo), fees }
             }
         };
         let need = sum([plan.amount(), plan.fees]);
         if let Some(change) = at_hand.checked_sub(need) {
             return Ok((plan, change));
         }
-        let have = account.spendable(storage_fee);
-        let change = at_hand.checked_sub(storage_fee).filter(|_| have >= need);
+        let have = account.spendable(transfer_fee);
+        let change = at_hand.checked_sub(transfer_fee).filter(|_| have >= need);
         Ok((merge, change.ok_or(DraftError::Insufficient { have, need })?))
     }
 

@@ -26,7 +26,8 @@ pub use draft::{Draft, DraftError, Order};
 pub use keys::{KeyError, PrivateAddress, SpendingKey, ViewingKey};
 pub use log::{Log, LogError, Status};
 pub use pool::{
-    ENTRIES, HEAD_KEY, PROGRAM, Pool, TERMS_KEY, TRANSFER, TRANSFER_FUEL, entries_arguments, program_hash, storage_fee,
+    ENTRIES, FIRST_GAS, GUESTS_RATE, HEAD_KEY, PROGRAM, Pool, TERMS_KEY, TRANSFER, TRANSFER_FUEL, entries_arguments,
+    program_hash, storage_fee,
 };
 pub use prover::{CIRCUIT, Prover, ProverError, VerifyingKey, constraints, terms};
 pub use smt_object::Data;

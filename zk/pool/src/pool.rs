@@ -1,7 +1,7 @@
 //! The pool's program, as a client calls and reads it.
 
 use smt_object::Data as _;
-use smt_pool_program::{GROUPS_PER_PURCHASE, Terms};
+use smt_pool_program::{GROUPS_PER_PURCHASE, Terms, gas_fee};
 use smt_types::{Address, Amount, Digest, Domain, hash};
 
 /// The module, as `scripts/generate pool --write` has compiled it.
@@ -22,6 +22,12 @@ pub const TRANSFER: u32 = 5;
 /// Enough fuel for it.
 pub const TRANSFER_FUEL: u64 = 10_000_000;
 
+/// The gas that a new pool gets. Guests can use half of it, which lasts for 300 transfers while its first purchases are under way.
+pub const FIRST_GAS: u64 = 2_000_000_000;
+
+/// The gas a second that a new pool spends on its callers, who are all guests. That is about what a public shard's default budget allows.
+pub const GUESTS_RATE: u64 = 100_000_000;
+
 /// How many transfers fit into a unit of storage.
 const TRANSFERS_PER_UNIT: u64 = 12;
 
@@ -37,6 +43,18 @@ pub struct Pool {
 }
 
 impl Pool {
+    /// What each transfer and each exit pays for the pool's gas.
+    #[must_use]
+    pub fn gas_fee(&self) -> Amount {
+        Amount(gas_fee(self.fee.0))
+    }
+
+    /// What a transfer that makes notes pays for storage and gas. A withdrawal also pays the network's fee.
+    #[must_use]
+    pub fn transfer_fee(&self) -> Amount {
+        Amount(self.terms.storage_fee.saturating_add(self.gas_fee().0))
+    }
+
     /// A smaller deposit goes back to its payer.
     #[must_use]
     pub fn least_deposit(&self) -> Amount {

@@ -245,6 +245,15 @@ pub const COSTLY: &[Costly] = &[
         let send = "(call $send (i32.const 0) (i32.const 3) (i32.const 0) (i32.const 0))";
         once(&["(call $arguments (i32.const 0))", &while_fuel(30_000, send)].concat()).module()
     }),
+    ("declared-messages", || {
+        let send = "(call $send (i32.const 0) (i32.const 3) (i32.const 0) (i32.const 0)) (call $declare_gas (i64.const 100000))";
+        once(&["(call $arguments (i32.const 0))", &while_fuel(40_000, send)].concat()).module()
+    }),
+    ("gas-balances", || forever("(drop (call $gas))").module()),
+    ("members", || {
+        let name = "(i32.store (i32.const 92) (local.get $i)) (call $sponsor (i32.const 64) (i32.const 1))";
+        once(&while_fuel(20_000, name)).module()
+    }),
     ("invocations", || invoking("", 0, 3, 0)),
     ("invocations-with-changes", || invoking(&times(650, &[KEY, WRITE].concat()), 0, 3, 0)),
     ("unknown-methods", || invoking("", 0, 99, 65_000)),

@@ -97,6 +97,20 @@ pub fn stray_messages(bytes: u32) -> Source {
     repeating(&[SEED, &while_fuel(40_000, &format!("{NEW_ADDRESS} {send}"))].concat())
 }
 
+/// Sends `count` messages in each call, and declares `gas` for each. They go to `to`, or else to addresses without an object.
+#[must_use]
+pub fn mailings(to: Option<&[u8; 32]>, method: u32, arguments: &[u8], gas: u64, count: u64) -> Source {
+    let (seed, address) = if to.is_some() { ("", "") } else { (SEED, NEW_ADDRESS) };
+    let work = format!(
+        "{seed} (loop $again {address}
+            (call $send (i32.const 96) (i32.const {method}) (i32.const 1024) (i32.const {}))
+            (call $declare_gas (i64.const {gas}))
+            (br_if $again (i32.lt_u (local.tee $i (i32.add (local.get $i) (i32.const 1))) (i32.const {count}))))",
+        arguments.len()
+    );
+    Source { more: [data(96, to.unwrap_or(&[0; 32])), data(1_024, arguments)].concat(), ..repeating(&work) }
+}
+
 /// Pays 1 to addresses without an object. It needs a balance.
 #[must_use]
 pub fn stray_payments() -> Source {

@@ -110,7 +110,10 @@ impl Bill {
         parts.sort_by_key(|(fuel, ..)| std::cmp::Reverse(*fuel));
         let advice = match parts.first() {
             Some((.., advice)) if given >= allowed => (*advice).to_owned(),
-            _ => format!("An operation may bring up to {}", grouped(allowed)),
+            _ => format!(
+                "An operation may bring up to {}. A message has as much as the gas that came with it",
+                grouped(allowed)
+            ),
         };
         let parts: Vec<String> = parts.iter().map(|(fuel, what, _)| format!("{} for {what}", grouped(*fuel))).collect();
         let parts = if parts.is_empty() { "none".to_owned() } else { parts.join("; ") };

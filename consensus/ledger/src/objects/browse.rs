@@ -4,7 +4,7 @@ use super::description::Description;
 use super::instance::Instance;
 use super::live::LiveObjects;
 use super::pending::{self, Pending};
-use super::queue::{self, Queued, Source};
+use super::queue::{self, Head, Queued, Source};
 use super::records;
 use super::state::{StateEntry, before_own, behind_all, decode, full_key};
 use smt_types::{Address, Seq};
@@ -97,11 +97,13 @@ impl LiveObjects {
 
     /// An object's scheduled calls, soonest first.
     pub fn scheduled_calls(&self, object: &Address) -> impl Iterator<Item = ScheduledCall> {
-        queue::scheduled(&self.states, object).filter_map(|Queued { time_us, call, source }| match source {
-            Source::Schedule { method, arguments, every_us, failures } => {
-                Some(ScheduledCall { call, method, arguments, time_us, every_us, failures })
+        queue::scheduled(&self.states, object).filter_map(|Queued { head: Head { time_us, call, .. }, source }| {
+            match source {
+                Source::Schedule { method, arguments, every_us, failures } => {
+                    Some(ScheduledCall { call, method, arguments, time_us, every_us, failures })
+                }
+                Source::Message(_) | Source::Reply(_) => None,
             }
-            Source::Message(_) | Source::Reply(_) => None,
         })
     }
 }

@@ -48,6 +48,9 @@ pub struct Context {
     /// Who has signed the operation, paid, sent the message, or called from another object. In a scheduled call, the object. In a query, who
     /// has logged in, or zeros.
     pub caller: Address,
+    /// On whose behalf the call runs: the caller, or for a scheduled call or a reply whoever has caused it. What the call schedules counts
+    /// against the rate of this address. No program sees it.
+    pub behalf: Address,
     /// The operation's number in the log of the shard. In a query, that of the newest one.
     pub ordinal: u64,
     /// Time of its entry, microseconds since 1970. In a query, the time of the replica.

@@ -7,10 +7,10 @@ use super::call::Called;
 use super::failure::refuse;
 use super::queue::{self, Request};
 use super::records::{self, programs_used};
-use super::size::{self, Charge, Storage, Tally, Usage, quota_key, row_cost, units_for, users_key};
-use super::state::{Bytes, Changes, FIRST_KEY_BYTE, SAVED, States};
-use smt_types::Address;
+use super::size::{self, Charge, Storage, Tally, Usage, Users, quota_key, row_cost, units_for, users_key};
+use super::state::{Changes, FIRST_KEY_BYTE, MEMBERS, SAVED, States};
 use smt_types::operation::Failure;
+use smt_types::{Address, Digest};
 use std::collections::BTreeMap;
 
 /// Who pays for a row. Nobody does for the rows that have bounds of their own, such as lanes and waiting messages.
@@ -21,6 +21,9 @@ pub(super) fn charge(storage: &Storage, full: &[u8], value: &[u8]) -> Option<Cha
     }
     if object == storage.registry {
         return records::charge(key, value, row_cost(full.len(), value.len()));
+    }
+    if key.starts_with(MEMBERS) {
+        return Some((object, Usage { other: row_cost(full.len(), value.len()), ..Usage::default() }));
     }
     // A saved row costs as much as its original, so that an upgrade knows what to reserve.
     let own = key.strip_prefix(SAVED).unwrap_or(key);
@@ -37,19 +40,32 @@ fn tally(storage: &Storage, states: &States, changes: &Changes) -> Tally {
     tally
 }
 
-/// The rows that count these changes: usages, and the users of programs.
+/// The changes that follow from these: usages, the users of programs, and the end of a program that has neither a publisher nor a user.
 pub(super) fn rows(storage: &Storage, states: &States, changes: &Changes) -> Changes {
-    let mut users: BTreeMap<Bytes, u64> = BTreeMap::new();
+    let mut users: BTreeMap<Digest, Users> = BTreeMap::new();
     for (full, value) in changes {
         for (value, step) in [(states.get(full), -1), (value.as_deref(), 1)] {
-            for program in value.into_iter().flat_map(|value| programs_used(&storage.registry, full, value)) {
-                let count = users.entry(users_key(&program)).or_insert_with_key(|key| size::value(states.get(key)));
-                *count = count.saturating_add_signed(step);
+            for (program, bytes) in value.into_iter().flat_map(|value| programs_used(&storage.registry, full, value)) {
+                users
+                    .entry(program)
+                    .or_insert_with(|| size::value(states.get(&users_key(&program))))
+                    .count(bytes, step);
             }
         }
     }
-    let users = users.into_iter().map(|(key, count)| (key, size::row(&count)));
-    users.filter(|(key, row)| states.get(key) != row.as_deref()).chain(tally(storage, states, changes).rows()).collect()
+    let mut rows: Changes = tally(storage, states, changes).rows().collect();
+    for (program, users) in users {
+        let (key, row) = (users_key(&program), size::row(&users));
+        if row.is_none() {
+            rows.extend(
+                records::abandoned(&storage.registry, states, &program).into_iter().map(|key| (key.into(), None)),
+            );
+        }
+        if states.get(&key) != row.as_deref() {
+            rows.insert(key, row);
+        }
+    }
+    rows
 }
 
 /// What changes and scheduled calls do to their holders' usage.

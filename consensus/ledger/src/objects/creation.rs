@@ -59,10 +59,15 @@ impl Call {
             let creator = self.instance(&self.context.registry, &caller).ok_or_else(unknown_object)?;
             // Without the seal, the owner could take the money and the storage that a sealed object passes on.
             let Instance { owner, is_sealed, .. } = creator;
-            let instance = Instance { creator: Some(caller), is_sealed, ..Instance::new(program, owner) };
+            // A stranger may have handed the creator to a publisher, whose deposit its children must not lock.
+            let program_bytes = self.program_bytes(&program, (creator.program_bytes == 0).then_some(owner))?;
+            let ancestor = Some(self.gas_holder(&caller));
+            let instance =
+                Instance { creator: Some(caller), ancestor, is_sealed, program_bytes, ..Instance::new(program, owner) };
             ((caller, self.count(caller, Counters::next_call)).to_bytes(), instance)
         } else {
-            ((shard, ordinal).to_bytes(), Instance::new(program, caller))
+            let program_bytes = self.program_bytes(&program, Some(caller))?;
+            ((shard, ordinal).to_bytes(), Instance { program_bytes, ..Instance::new(program, caller) })
         };
         let object = address_in(family_of(&near.unwrap_or(caller), shard), hash::hash(Domain::Object, &origin).0);
         self.write(&object_key(&object), Some(&instance.to_bytes())).map(|()| object)

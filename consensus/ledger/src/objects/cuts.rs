@@ -3,6 +3,7 @@
 //! The live state runs ahead of the cuts, so [`Objects`] keeps each entry's changes until a cut includes it. It also keeps recent cuts, for
 //! proofs, replays and state sync.
 
+use super::budgets;
 use super::live::LiveObjects;
 use super::map::PAGE_BYTES;
 use super::pinned::Pinned;
@@ -18,7 +19,7 @@ use smt_consensus::ports::{ObjectChanges, Runner};
 use smt_trie::{Key, Leaf, Proof, Settings, Trie, View};
 use smt_types::credit::Credit;
 use smt_types::proof::{trie_key, value_digest};
-use smt_types::{Address, Digest, Epoch, Limits, LogPoint, Rules, ShardAddress};
+use smt_types::{Address, Amount, Budgets, Canonical, Digest, Epoch, Limits, LogPoint, Rules, ShardAddress};
 use std::collections::VecDeque;
 use std::mem::take;
 use std::sync::Arc;
@@ -69,6 +70,13 @@ impl Settlement {
         Settlement { time_us, ..self }
     }
 
+    /// Adds a change of the budgets, before anything is entered. Like an arrival, it reaches the live state when the cut ends.
+    pub(crate) fn change_budgets(&mut self, new: Budgets) {
+        for changes in [&mut self.open, &mut self.arrivals] {
+            changes.insert(budgets::key(), Some(new.to_bytes().into()));
+        }
+    }
+
     /// Whether the trie has all of its changes.
     pub(crate) fn is_entered(&self) -> bool {
         self.open.is_empty()
@@ -112,6 +120,8 @@ pub(crate) struct Objects {
     /// The version of the trie that a held cut needs, however old it is.
     pinned: Option<u64>,
     rules: Rules,
+    /// Those of the newest cut. The sequencer asks for them with every item.
+    budgets: Budgets,
 }
 
 fn leaf(value: &[u8]) -> Leaf<[u8; 32]> {
@@ -134,6 +144,7 @@ impl Objects {
         let cuts = VecDeque::from([Cut { epoch, time_us: 0, end: end.position, states: states.clone(), replaced: 0 }]);
         let live = LiveObjects::new(shard, limits, rules, states, end.position);
         Ok(Objects {
+            budgets: live.budgets(),
             live,
             lent: None,
             ahead: VecDeque::new(),
@@ -163,6 +174,11 @@ impl Objects {
     /// The network's rules.
     pub(crate) fn rules(&self) -> Rules {
         self.rules
+    }
+
+    /// The rates of the buckets after the newest cut.
+    pub(crate) fn budgets(&self) -> Budgets {
+        self.budgets
     }
 
     /// Entries from the next one on are run by `rules`.
@@ -224,6 +240,13 @@ impl Objects {
     /// The payments and messages that objects send with a cut whose log ends at `end`.
     pub(crate) fn sent(&self, end: LogPoint) -> Vec<Credit> {
         self.runs(end).flat_map(|run| run.sent.clone()).collect()
+    }
+
+    /// What the registry pays to the fee account for spent gas, with a cut whose log ends at `end`.
+    pub(crate) fn gas_fees(&self, end: LogPoint) -> Amount {
+        self.runs(end)
+            .try_fold(Amount::ZERO, |sum, run| sum.checked_add(run.gas_fees))
+            .expect("the registry's account holds them")
     }
 
     /// The room for the messages of the next cut. It is judged by the newest cut, because replicas have run the log to different entries.
@@ -288,6 +311,7 @@ impl Objects {
             return Vec::new();
         }
         self.trie.retain(epoch.0);
+        self.budgets = budgets::get(&states, &self.live.limits);
         self.cuts.push_back(Cut { epoch, time_us, end: end.position, states, replaced });
         self.forget();
         self.is_rebase_due = true;

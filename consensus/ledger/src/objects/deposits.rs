@@ -92,7 +92,7 @@ impl Call {
 
     /// Pays the caller what the fee leaves of `amount`, and returns that. An object gets all of it with the reply to its message, because it
     /// could refuse a payment, which would then belong to nobody.
-    fn pay_out(&mut self, prices: &Prices, amount: Amount, memo: &str) -> Result<Amount, Failure> {
+    pub(super) fn pay_out(&mut self, prices: &Prices, amount: Amount, memo: &str) -> Result<Amount, Failure> {
         if self.context.caller.is_object() {
             return self.refund(amount).map(|()| amount);
         }

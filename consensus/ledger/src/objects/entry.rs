@@ -4,16 +4,18 @@ use super::call::{Call, Called, Context, MAX_FUEL, Shard};
 use super::lanes;
 use super::live::{Done, LiveObjects};
 use super::outbound::SEND_FUEL;
+use super::queue::Request;
 use super::state::{Bytes, FIRST_KEY_BYTE, States};
+use super::tab::{Tab, postage};
 use super::usage;
-use smt_consensus::budget::{Cost, ENTRY_BYTES, ENTRY_FUEL, Used};
+use smt_consensus::budget::{Cost, ENTRY_BYTES, ENTRY_FUEL, Share, Used};
 use smt_consensus::links::MAX_SENT_BY_OBJECTS;
 use smt_consensus::order::log::UNCUT_MAX;
 use smt_consensus::ports::Ran;
 use smt_types::log::{Entry, Item, UPGRADE_STEP, ordinal, position_of};
 use smt_types::operation::Outcome;
 use smt_types::registry::RETRY;
-use smt_types::{Address, Domain, Operation, OperationId, hash};
+use smt_types::{Address, Budgets, Domain, Operation, OperationId, hash};
 use std::collections::BTreeSet;
 use std::mem::take;
 
@@ -38,11 +40,12 @@ const TOUCHED_MAX: usize = 1_000;
 
 impl LiveObjects {
     /// Runs the next entry. Items of objects that are unknown or being upgraded, those before or after their turn or time, and those for which
-    /// the buckets or the entry have nothing left change nothing, but their bytes count.
+    /// the payer, the buckets or the entry have nothing left change nothing, but their bytes count.
     pub(crate) fn run(&mut self, entry: &Entry) -> Done {
         let (mut done, _) = self.run_items(entry, usize::MAX);
         let mut budget = done.budget;
-        budget.spend(Cost { fuel: 0, bytes: ENTRY_BYTES }, &self.limits);
+        budget.spend(Cost { fuel: 0, bytes: ENTRY_BYTES }, &self.budgets());
+        self.collect(&mut done);
         self.queues(&mut done).end(&budget);
         self.ran = entry.signed.header.position;
         let nested = done.ran.iter().flat_map(|ran| &ran.notes.calls).map(|call| call.object);
@@ -63,21 +66,29 @@ impl LiveObjects {
             let seed = hash::hash_of(Domain::OperationSeed, &(seed, index));
             Context { ordinal: ordinal(position, index), time_us, seed, ..Context::default() }
         };
+        let budgets = self.budgets();
         for (item, index) in entry.items.iter().zip(0u16..).take(count) {
             let context = context(index);
-            if let Some((id, Called { outcome, notes, .. })) = self.run_item(item, context, &mut done) {
+            if let Some((id, Called { outcome, notes, .. })) = self.run_item(item, context, &budgets, &mut done) {
                 done.ran.push(Ran { ordinal: context.ordinal, id, outcome, notes });
             }
         }
         (done, context)
     }
 
-    /// Runs an item unless a bucket is empty or the entry has used its fuel, and takes what it has used from the buckets. Returns its call, if it has
+    /// Runs an item unless a bucket is empty or the entry has used its fuel, and takes what it has used from the buckets and its payer. Returns its call, if it has
     /// made one. `context` lacks the object and people.
-    fn run_item(&mut self, item: &Item, context: Context, done: &mut Done) -> Option<(OperationId, Called)> {
-        let (fuel, changes, rows) = (done.fuel, done.changed.len(), self.states.len());
+    fn run_item(
+        &mut self,
+        item: &Item,
+        context: Context,
+        budgets: &Budgets,
+        done: &mut Done,
+    ) -> Option<(OperationId, Called)> {
+        let (fuel, gas, changes, rows) = (done.fuel, done.gas, done.changed.len(), self.states.len());
+        let share = Share::of(item, self.limits.prices.is_some(), |lane| self.share(lane));
         let may_run = done.budget.level_ns() > 0 && done.fuel < ENTRY_FUEL;
-        let called = if may_run { self.enter_item(item, context, done) } else { None };
+        let mut called = if may_run { self.enter_item(item, context, done) } else { None };
         let changed = done.changed.get(changes..).unwrap_or_default();
         let (has_run, mut cost) = (!changed.is_empty(), Cost::of_listing(item));
         cost.fuel = done.fuel.saturating_sub(fuel);
@@ -86,8 +97,19 @@ impl LiveObjects {
             let bytes = cost.bytes.saturating_add(of_call).saturating_add(usage::of_rows(&self.states, changed, rows));
             cost.bytes = bytes.max(usage::least(item, context.time_us));
         }
-        done.budget.spend(cost, &self.limits);
-        done.used.push(Used { cost, has_run });
+        if let Some(tab) = done.tab.take().filter(|_| has_run) {
+            let gas = cost.gas().saturating_add(called.as_ref().map_or(0, |(_, called)| postage(called)));
+            self.charge(&tab, gas, done);
+            if let Some((_, called)) = &mut called {
+                called.notes.gas = gas;
+            }
+            // The next call of the queue may have to wait for the rate now.
+            if let Share::Queue(object) = share {
+                self.queues(done).keep_turn(&object);
+            }
+        }
+        done.budget.spend(cost, budgets);
+        done.used.push(Used { share, cost, has_run, gas: done.gas.saturating_sub(gas) });
         called
     }
 
@@ -95,7 +117,7 @@ impl LiveObjects {
     fn enter_item(&mut self, item: &Item, context: Context, done: &mut Done) -> Option<(OperationId, Called)> {
         let id = item.id(context.ordinal);
         let mut called = match *item {
-            Item::Operation(ref signed) => self.operate(&signed.operation, context)?,
+            Item::Operation(ref signed) => self.operate(&signed.operation, context, done)?,
             Item::Due { object, call: UPGRADE_STEP } => {
                 self.upgrade(Context { object, ..context }, done);
                 return None;
@@ -103,25 +125,44 @@ impl LiveObjects {
             Item::Due { object, call } => self.run_due(call, Context { object, ..context }, done)?,
             Item::Deliver { epoch } => self.deliver(epoch, done)?,
         };
+        self.commit(&mut called, done);
+        Some((id?, called))
+    }
+
+    /// Enters the changes of a call, and does what it has asked for.
+    pub(super) fn commit(&mut self, called: &mut Called, done: &mut Done) {
         done.fuel = done.fuel.saturating_add(called.budget_fuel());
         done.changed.extend(self.apply(take(&mut called.changes)));
         for (object, request) in &called.requests {
             self.queues(done).grant(object, request);
+            if let Request::Wake(refill) = request {
+                self.wake(object, *refill, done);
+            }
         }
-        Some((id?, called))
     }
 
     /// Calls an operation's method; `None` if it may not run now.
-    fn operate(&self, operation: &Operation, context: Context) -> Option<Called> {
-        let (object, caller) = (operation.object, operation.caller);
+    ///
+    /// It runs as long as its payer has any allowance, though sequencers list it only if that covers every call. So the operations that
+    /// were listed together are still paid for when the first of them have used some.
+    fn operate(&self, operation: &Operation, context: Context, done: &mut Done) -> Option<Called> {
+        let (object, caller) = (operation.object, operation.caller.address());
         let lane = lanes::advance(&self.states, operation, context.time_us).filter(|_| self.is_open(&object))?;
-        let call = Call::new(Context { object, caller: caller.address(), ..context }, &self.states, operation.fuel);
-        let mut called = match operation.method {
-            RETRY => self.retry(call, &operation.arguments),
-            method => self.call(call, method, &operation.arguments),
-        };
+        done.tab = self
+            .purse(&object, &caller, operation.payer)
+            .map(|purse| Tab::new(purse, 0, &self.states, context.time_us));
+        if done.tab.as_ref().is_some_and(|tab| tab.allowance == 0) {
+            return None;
+        }
+        let call = Call::new(Context { object, caller, behalf: caller, ..context }, &self.states, operation.fuel);
+        let mut called = self.paid_for(self.run_method(call, operation.method, &operation.arguments), done);
         called.changes.extend(lane);
         Some(called)
+    }
+
+    /// Calls a method that an operation names.
+    pub(super) fn run_method(&self, call: Call, method: u32, arguments: &[u8]) -> Called {
+        if method == RETRY { self.retry(call, arguments) } else { self.call(call, method, arguments) }
     }
 
     /// Runs the operation at `ordinal` again, and shows what it has touched of `object`. `entries`: those from the next one of this state on. `None` if the operation is not in them, or has not
@@ -138,7 +179,8 @@ impl LiveObjects {
             let (mut done, context) = self.run_items(&entry, index.into());
             let (item, before) = (entry.items.get(usize::from(index))?, self.states.clone());
             done.changed.clear();
-            let (_, Called { outcome, fuel, reads, .. }) = self.run_item(item, context(index), &mut done)?;
+            let (_, Called { outcome, fuel, reads, .. }) =
+                self.run_item(item, context(index), &self.budgets(), &mut done)?;
             let read = |(first, last): &(Vec<u8>, Vec<u8>)| {
                 before.between(first, last).map(|(key, _)| Bytes::from(key)).take(TOUCHED_MAX).collect::<Vec<_>>()
             };

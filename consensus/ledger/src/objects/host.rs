@@ -116,6 +116,14 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
             let arguments = get(&caller, at, length, MAX_ARGUMENT_BYTES)?;
             with(&mut caller, |call| call.then(method, arguments))
         })?
+        .func_wrap("smt", "declare_gas", |mut caller: Caller<'_, Run>, gas: u64| {
+            with(&mut caller, |call| call.declare_gas(gas))
+        })?
+        .func_wrap("smt", "gas", |mut caller: Caller<'_, Run>| with(&mut caller, Call::gas_left))?
+        .func_wrap("smt", "sponsor", |mut caller: Caller<'_, Run>, member: u32, is_member: u32| {
+            let member = address(&caller, member)?;
+            with(&mut caller, |call| call.name_member(&member, is_member != 0))
+        })?
         .func_wrap("smt", "amount", number(|call| call.context.amount.0))?
         .func_wrap("smt", "destroy", |mut caller: Caller<'_, Run>| with(&mut caller, Call::destroy))?
         .func_wrap("smt", "sha256", sha256)?

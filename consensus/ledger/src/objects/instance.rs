@@ -19,11 +19,32 @@ pub struct Instance {
     pub is_sealed: bool,
     /// The object that has created it. That gets its storage back.
     pub creator: Option<Address>,
+    /// The object whose gas its creator has used. It uses that too, until it is sealed or handed over.
+    pub ancestor: Option<Address>,
+    /// The bytes of its quota that its program takes. 0 if its owner has published that program, whose quota then covers it.
+    pub program_bytes: u64,
 }
 
 impl Instance {
     pub(super) fn new(program: Digest, owner: Address) -> Instance {
-        Instance { program, owner, upgrade: None, error: String::new(), is_sealed: false, creator: None }
+        Instance {
+            program,
+            owner,
+            upgrade: None,
+            error: String::new(),
+            is_sealed: false,
+            creator: None,
+            ancestor: None,
+            program_bytes: 0,
+        }
+    }
+
+    /// The programs that it needs, each with the bytes that it pays for it.
+    pub(super) fn programs(&self) -> impl Iterator<Item = (Digest, u64)> + use<> {
+        let next = self.upgrade.as_ref().map(|upgrade| (upgrade.program, upgrade.program_bytes));
+        [Some((self.program, self.program_bytes)), next.filter(|(program, _)| *program != self.program)]
+            .into_iter()
+            .flatten()
     }
 
     /// Whether it has been removed or destroyed. The record stays until its state is deleted.
@@ -41,6 +62,8 @@ pub struct Upgrade {
     pub step: Step,
     /// Bytes of the object's quota that are kept for its state and the saved copy, until the conversion has ended.
     pub reserved: u64,
+    /// See [`Instance::program_bytes`].
+    pub program_bytes: u64,
 }
 
 /// A step of an upgrade.

@@ -1,5 +1,6 @@
 //! The live state of all objects: finds an object's program, calls it, and answers queries.
 
+use super::budgets;
 use super::call::{Call, Called, Context, MAX_FUEL, Shard};
 use super::charges;
 use super::description::{INIT, MethodKind};
@@ -16,12 +17,13 @@ use super::records::{self, instance_key, program_prefix};
 use super::registry::Registry;
 use super::size::Storage;
 use super::state::{Bytes, Changes, SAVED, States, apply};
+use super::tab::Tab;
 use smt_consensus::budget::{Budget, Used};
 use smt_consensus::ports::{LaneState, Ran};
 use smt_types::log::{MAX_ENTRY_ITEMS, ordinal};
 use smt_types::operation::{Cause, Outcome};
 pub use smt_types::registry::{built_in, registry_of};
-use smt_types::{Address, Amount, Digest, LaneId, Limits, Rules, Seq, ShardAddress};
+use smt_types::{Address, Amount, Budgets, Digest, LaneId, Limits, Rules, Seq, ShardAddress};
 use std::sync::Arc;
 
 /// Most removed programs that a replay compiles again.
@@ -32,6 +34,7 @@ const REMOVED_MAX: usize = 8;
 #[derive(Clone, Debug)]
 pub struct LiveObjects {
     shard: ShardAddress,
+    /// Those of the genesis.
     pub(super) limits: Limits,
     pub(super) fee_account: Option<Address>,
     table: Address,
@@ -53,6 +56,11 @@ pub(crate) struct Done {
     /// What each item has used, and the buckets after that.
     pub(super) used: Vec<Used>,
     pub(super) budget: Budget,
+    /// Who pays for the item that is running. `None` without prices, and for a delivery.
+    pub(super) tab: Option<Tab>,
+    /// The gas that the items have taken from balances, and the money that the fee account gets for it.
+    pub(super) gas: u64,
+    pub(super) gas_fees: Amount,
 }
 
 /// The answer of a method that only reads.
@@ -142,10 +150,17 @@ impl LiveObjects {
         }
     }
 
-    /// The bounds of the shard, and prices.
+    /// The bounds of the shard with its present budgets, and prices.
     #[must_use]
     pub fn limits(&self) -> Limits {
-        self.limits
+        let Budgets { fuel_per_second, bytes_per_second, .. } = self.budgets();
+        Limits { fuel_per_second, bytes_per_second, ..self.limits }
+    }
+
+    /// The rates of the buckets.
+    #[must_use]
+    pub fn budgets(&self) -> Budgets {
+        budgets::get(&self.states, &self.limits)
     }
 
     pub(super) fn storage(&self) -> Storage {
@@ -282,7 +297,12 @@ impl LiveObjects {
     }
 
     pub(super) fn queues<'a>(&'a mut self, done: &'a mut Done) -> Queues<'a> {
-        Queues { states: &mut self.states, changed: &mut done.changed }
+        Queues {
+            registry: self.registry,
+            has_prices: self.limits.prices.is_some(),
+            states: &mut self.states,
+            changed: &mut done.changed,
+        }
     }
 
     /// Completes the context of a call with what follows from its object and the shard.

@@ -7,15 +7,18 @@ use super::built_in::{answer, read};
 use super::call::{Call, Called, Context, MAX_FUEL, Shard, WRITE_FUEL};
 use super::creation::NO_ARGUMENTS;
 use super::failure::{refuse, unknown_object};
+use super::gas::Purse;
 use super::live::{Done, LiveObjects};
 use super::pending::{self, Pending};
 use super::queue::Source;
+use super::tab::Tab;
 use ciborium::Value;
 use smt_consensus::planted::{Bug, planted};
 use smt_types::credit::{Content, Credit};
+use smt_types::gas::{CALL_GAS, REPLY_GAS};
 use smt_types::operation::{Cause, DueCall, Failure, Notes};
 use smt_types::payment::MAX_SENT_BYTES;
-use smt_types::{Amount, Bounded, Epoch, Seq};
+use smt_types::{Address, Amount, Bounded, Epoch, Seq};
 
 /// The outcome of a message that is refused without a call.
 pub(super) fn unread(message: Credit, failure: Failure) -> Called {
@@ -104,24 +107,60 @@ impl LiveObjects {
         }
     }
 
-    /// Calls the method that a message names, or the receiver if it names none.
-    pub(super) fn receive(&self, message: Credit, context: Context) -> Called {
-        let call = Call::new(context, &self.states, MAX_FUEL).caused_by(&message);
-        if let Some((method, arguments)) = message.call().map(|(method, arguments)| (method, arguments.to_vec())) {
-            return with_reply(self.call(call, method, &arguments), message, method, arguments);
-        }
-        let Some(found) = self.find(&message.payee) else { return unread(message, unknown_object()) };
-        let Some(method) = found.program.receiver() else {
-            return unread(message, refuse("no_receiver", "the program takes no plain payments"));
+    /// Runs a message with the gas that came with it. If it succeeds and has cost more, its receiver sponsors the rest. One that fails costs
+    /// the receiver nothing, because no gateway has tried it.
+    pub(super) fn receive(&self, message: Credit, context: Context, done: &mut Done) -> Called {
+        // The registry sponsors nobody, so an object that sends to it pays the rest itself.
+        let sponsored =
+            if message.payee == self.registry && message.payer.is_object() { message.payer } else { message.payee };
+        // A message that an object sends to itself or to its child may be a stranger's doing, so it counts as a guest's.
+        let is_own = self.limits.prices.is_some() && message.payer == self.sponsor(&sponsored);
+        let behalf = if is_own { Address::default() } else { message.payer };
+        let purse = self.limits.prices.map(|_| Purse::of(&self.registry, &self.states, &sponsored, &behalf));
+        done.tab = purse.map(|purse| Tab::new(purse, message.gas(), &self.states, context.time_us));
+        let call =
+            Call::new(Context { behalf, ..context }, &self.states, message.gas().min(MAX_FUEL)).caused_by(&message);
+        let (called, method, arguments) = match self.call_with_message(call, &message) {
+            Ok(called) => called,
+            Err(failure) => (Called::failed(failure), 0, Vec::new()),
         };
-        let arguments = payment(message.amount, message.memo().unwrap_or_default(), false);
-        with_reply(self.enter(&found, call, method, &arguments), message, method, arguments)
+        let called = with_reply(self.paid_for(called, done), message, method, arguments);
+        if let Some(tab) = done.tab.as_mut().filter(|_| called.outcome.is_err()) {
+            tab.allowance = 0;
+        }
+        called
     }
 
-    /// Runs the reply to a pending message from the queue, and notes it if that fails.
+    /// Calls the method that a message names, or the receiver if it names none. Also returns that method and its arguments.
+    fn call_with_message(&self, call: Call, message: &Credit) -> Result<(Called, u32, Vec<u8>), Failure> {
+        if let Some((method, arguments)) = message.call() {
+            return Ok((self.call(call, method, arguments), method, arguments.to_vec()));
+        }
+        let found = self.find(&message.payee).ok_or_else(unknown_object)?;
+        let method =
+            found.program.receiver().ok_or_else(|| refuse("no_receiver", "the program takes no plain payments"))?;
+        let arguments = payment(message.amount, message.memo().unwrap_or_default(), false);
+        Ok((self.enter(&found, call, method, &arguments), method, arguments))
+    }
+
+    /// Runs the reply to a pending message from the queue, and notes it if that fails. If the object cannot pay for more, the reply has the
+    /// fuel that the postage has paid for.
     pub(super) fn run_reply(&mut self, number: Seq, context: Context, done: &mut Done) -> Option<Called> {
         let pending = pending::get(&self.states, &context.object, number)?;
-        let (mut called, due) = self.call_with_reply(Call::new(context, &self.states, MAX_FUEL), &pending)?;
+        let purse = self
+            .limits
+            .prices
+            .map(|_| Purse::of(&self.registry, &self.states, &context.object, &pending.behalf).for_follow_up());
+        done.tab = purse.map(|purse| Tab::new(purse, REPLY_GAS, &self.states, context.time_us));
+        let short = done.tab.as_ref().filter(|tab| tab.allowance < CALL_GAS);
+        let fuel = if short.is_some() { REPLY_GAS } else { MAX_FUEL };
+        let (called, due) = self.call_with_reply(Call::new(context, &self.states, fuel), &pending)?;
+        let mut called = match (short, &called.outcome) {
+            (Some(tab), Err(Failure { cause: Cause::OutOfFuel, .. })) => {
+                called.fail(refuse(tab.shortage.word(), tab.shortage.to_string()))
+            }
+            _ => self.paid_for(called, done),
+        };
         let mut queues = self.queues(done);
         match (&called.outcome, &pending) {
             (Ok(_), _) => {}
@@ -164,6 +203,7 @@ impl LiveObjects {
     fn call_with_reply(&self, call: Call, pending: &Pending) -> Option<(Called, DueCall)> {
         let (reply, object) = (pending.reply.clone()?, call.context.object);
         let (found, mut call) = (self.find(&object)?, call.caused_by(&reply));
+        call.context.behalf = pending.behalf;
         call.changes.insert(pending::key(&object, reply.seq), None);
         call.count(object, |counters| counters.pending = counters.pending.saturating_sub(1));
         let (method, arguments) = match (&pending.then, found.program.receiver().filter(|_| reply.has_money())) {

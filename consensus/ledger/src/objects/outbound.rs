@@ -5,10 +5,12 @@
 use super::bill::Expense;
 use super::call::{Call, Called, Context, READ_FUEL, Shard, WRITE_FUEL};
 use super::failure::{out_of_fuel, read_only, refuse};
+use super::gas;
 use super::pending::{self, Pending};
-use super::queue::{Counters, Queued, Request, Source, counters_key};
+use super::queue::{Counters, Head, Queued, Request, Source, counters_key};
 use super::state::decode;
 use smt_types::credit::{Content, Credit};
+use smt_types::gas::DECLARED_GAS;
 use smt_types::operation::{Cause, Failure, NestedCall, Outcome};
 use smt_types::payment::{MAX_SENT_BYTES, call_memo, check_form};
 use smt_types::{Address, Amount, Bounded, Canonical, Domain, PaymentId, Seq, hash};
@@ -101,7 +103,7 @@ impl Call {
         let memo = credit.memo().filter(|_| payee.is_object());
         if let Some(memo) = memo {
             let memo = if credit.call().is_some() { Vec::new() } else { memo.to_vec() };
-            self.add_pending(seq, &Pending { to: payee, memo, ..Pending::default() });
+            self.add_pending(seq, &Pending { to: payee, behalf: self.context.behalf, memo, ..Pending::default() });
         }
         self.latest = Some((payee, memo.map(|_| seq)));
         self.notes.sent.push(credit);
@@ -131,6 +133,28 @@ impl Call {
         self.changes.insert(pending::key(&self.context.object, number), Some(pending.to_bytes().into()));
     }
 
+    /// Declares the gas of the message without money that this call has just sent.
+    pub(super) fn declare_gas(&mut self, gas: u64) -> Result<(), Failure> {
+        self.act(READ_FUEL, 0)?;
+        if !DECLARED_GAS.contains(&gas) {
+            return Err(refuse(
+                "bad_gas",
+                format!("a message has {} to {} gas", DECLARED_GAS.start(), DECLARED_GAS.end()),
+            ));
+        }
+        let (object, latest) = (self.context.object, self.latest.and_then(|(_, number)| number));
+        let is_latest = |sent: &&mut Credit| sent.payer == object && Some(sent.seq) == latest && !sent.has_money();
+        match self.notes.sent.last_mut().filter(is_latest).map(|sent| &mut sent.content) {
+            Some(content @ Content::Memo(_)) => {
+                if let Content::Memo(memo) = std::mem::take(content) {
+                    *content = Content::Declared(gas, memo);
+                }
+                Ok(())
+            }
+            _ => Err(refuse("bad_gas", "gas can be declared once, right after a message without money")),
+        }
+    }
+
     /// Names the method that takes the reply to this call's latest payment or message. A payment that calls no program is answered at once,
     /// so a program can treat all its payees alike.
     pub(super) fn then(&mut self, method: u32, arguments: Vec<u8>) -> Result<(), Failure> {
@@ -153,9 +177,9 @@ impl Call {
         let (payment, content) =
             (PaymentId::of_message(&object, seq).reply(), Content::Answer(Bounded::truncated(vec![NULL])));
         let reply = Some(Credit { payer: to, seq, payment, payee: object, amount: Amount::ZERO, content });
-        self.add_pending(seq, &Pending { to, then, reply, ..Pending::default() });
-        let queued = Queued { time_us: self.context.time_us, call, source: Source::Reply(seq) };
-        self.requests.push((object, Request::Schedule(queued)));
+        self.add_pending(seq, &Pending { to, behalf: self.context.behalf, then, reply, ..Pending::default() });
+        let queued = Queued::arrival(self.context.time_us, call, Source::Reply(seq));
+        self.requests.push((object, Request::Schedule(Box::new(queued))));
         Ok(())
     }
 
@@ -180,8 +204,9 @@ impl Call {
             counters.next_call()
         });
         let time_us = time_us.max(self.context.time_us);
-        let queued = Queued { time_us, call, source: Source::Schedule { method, arguments, every_us, failures: 0 } };
-        self.requests.push((self.context.object, Request::Schedule(queued)));
+        let head = Head { time_us, call, behalf: self.context.behalf, ..Head::default() };
+        let queued = Queued { head, source: Source::Schedule { method, arguments, every_us, failures: 0 } };
+        self.requests.push((self.context.object, Request::Schedule(Box::new(queued))));
         Ok(call)
     }
 
@@ -227,6 +252,15 @@ impl Call {
         }))
     }
 
+    /// On whose behalf a nested call runs. Objects with one sponsor are one application, in which the first caller counts. A foreign
+    /// program must not act for whoever has called it.
+    fn behalf_of(&self, nested: &NestedCall) -> Address {
+        let Context { object, behalf, registry, fee, .. } = self.context;
+        let sponsor = |object| gas::sponsor(&registry, self.states(), object).0;
+        let is_creating = [object, nested.object].contains(&registry);
+        if fee == Amount::ZERO || is_creating || sponsor(&object) == sponsor(&nested.object) { behalf } else { object }
+    }
+
     /// Lets `enter` run a call inside this one, and takes over what it has done.
     ///
     /// # Errors
@@ -245,8 +279,8 @@ impl Call {
         let (is_query, changes, seed) = (self.is_query, self.changes.clone(), self.context.seed);
         // Each nested call finds less fuel left, and so gets a seed of its own.
         let seed = if is_query { seed } else { hash::hash_of(Domain::OperationSeed, &(seed, self.fuel)) };
-        let context =
-            Context { object: nested.object, caller: nested.caller, seed, amount: Amount::ZERO, ..self.context };
+        let (object, caller, behalf) = (nested.object, nested.caller, self.behalf_of(&nested));
+        let context = Context { object, caller, behalf, seed, amount: Amount::ZERO, ..self.context };
         let inner = Call { is_query, chain, changes, ..Call::new(context, self.states(), self.fuel) };
         let Called { outcome, changes, reads, fuel, bill, mut notes, requests, .. } = enter(self.objects()?, inner);
         notes.calls.splice(0..0, outcome.is_ok().then_some(nested));

@@ -13,13 +13,15 @@ use smt_types::{Address, PaymentId, Seq};
 const RESERVED_BYTES: usize = MAX_CREDIT_BYTES + 256;
 
 /// The bytes of the row that puts the reply into the object's queue.
-const QUEUED_BYTES: usize = 112;
+const QUEUED_BYTES: usize = 144;
 
 /// A message whose reply has not run yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Pending {
     /// Where it was sent.
     pub to: Address,
+    /// On whose behalf. What its reply costs beyond the postage counts against the rate of this address.
+    pub behalf: Address,
     /// Its memo, unless that was a call. The receiver method gets it if the money comes back and there is no `then`.
     pub memo: Vec<u8>,
     /// The method that takes the reply, and the CBOR array of its further arguments.

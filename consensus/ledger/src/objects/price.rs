@@ -1,4 +1,4 @@
-//! The price of storage, and the memo of the payment that buys it.
+//! The price of storage, and the memos of the payments that buy storage or gas.
 
 use smt_types::address::Hrp;
 use smt_types::{Address, Amount, Prices};
@@ -41,14 +41,32 @@ pub fn funding_memo(holder: &Address, units: Option<u32>) -> String {
     units.map_or_else(|| address.to_owned(), |units| format!("{address} {units}"))
 }
 
-/// Reads such a memo. The checksum may be that of any prefix.
-pub(super) fn read_memo(memo: &str) -> Option<(Address, Option<u32>)> {
-    let (address, units) = match memo.split_once(' ') {
-        Some((address, units)) => (address, Some(units.parse().ok()?)),
-        None => (memo, None),
+/// The memo of a payment to the registry that buys gas for `holder` with its whole amount.
+#[must_use]
+pub fn gas_memo(holder: &Address) -> String {
+    format!("{} gas", funding_memo(holder, None))
+}
+
+/// What a payment to the registry buys.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Goods {
+    /// Storage, until the quota has so many units.
+    Storage(Option<u32>),
+    Gas,
+}
+
+/// Reads either memo. The checksum may be that of any prefix. The memos `storage` and `gas` buy for the payer, which spares a program
+/// from writing its own address.
+pub(super) fn read_memo(memo: &str, payer: Address) -> Option<(Address, Goods)> {
+    let (address, goods) = match memo.split_once(' ') {
+        Some((address, "gas")) => (address, Goods::Gas),
+        Some((address, units)) => (address, Goods::Storage(Some(units.parse().ok()?))),
+        None if memo == "gas" => return Some((payer, Goods::Gas)),
+        None if memo == "storage" => return Some((payer, Goods::Storage(None))),
+        None => (memo, Goods::Storage(None)),
     };
     let parse = |hrp: Hrp| Address::parse(&format!("{}1{address}", hrp.as_str())).ok();
-    Hrp::ALL.into_iter().find_map(parse).map(|(_, holder)| (holder, units))
+    Hrp::ALL.into_iter().find_map(parse).map(|(_, holder)| (holder, goods))
 }
 
 #[cfg(test)]
@@ -70,11 +88,19 @@ mod tests {
 
     #[test]
     fn a_memo_fits_and_has_a_checksum() {
-        let holder = Address([7; 32]);
+        let (holder, payer) = (Address([7; 32]), Address([8; 32]));
+        let read_memo = |memo: &str| read_memo(memo, payer);
+        assert_eq!(
+            [&gas_memo(&holder), "gas"].map(read_memo),
+            [holder, payer].map(|holder| Some((holder, Goods::Gas)))
+        );
         let memo = funding_memo(&holder, Some(MAX_MEMO_UNITS));
-        assert_eq!((memo.len(), read_memo(&memo)), (MAX_MEMO_BYTES, Some((holder, Some(MAX_MEMO_UNITS)))));
-        assert_eq!(read_memo(&holder.to_bech32(Hrp::Dev)["smtdev1".len()..]), Some((holder, None)));
-        assert_eq!(read_memo(&holder.to_bech32(Hrp::Test)["smttest1".len()..]), Some((holder, None)));
+        assert_eq!(
+            (memo.len(), read_memo(&memo)),
+            (MAX_MEMO_BYTES, Some((holder, Goods::Storage(Some(MAX_MEMO_UNITS)))))
+        );
+        assert_eq!(read_memo(&holder.to_bech32(Hrp::Dev)["smtdev1".len()..]), Some((holder, Goods::Storage(None))));
+        assert_eq!(read_memo(&holder.to_bech32(Hrp::Test)["smttest1".len()..]), Some((holder, Goods::Storage(None))));
         assert_eq!(read_memo(&memo.replacen('q', "p", 1)), None);
     }
 }

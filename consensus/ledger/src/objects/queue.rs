@@ -3,6 +3,10 @@
 //! A cut files the messages and replies that it brings for objects as *arrivals*. A `Deliver` item moves them into the *queue* of their object,
 //! where its scheduled calls are too. A `Due` item takes the first call of a queue. Objects take turns, so none waits for the whole queue of another.
 //!
+//! With prices, a scheduled call also waits until it can be paid for. So that it holds up nothing that can, a queue has four *tracks*: one for
+//! messages and replies, and one for the calls that were scheduled on behalf of each [`Role`]. The first call of a queue is the one among
+//! the heads of its tracks that is ready soonest.
+//!
 //! All of it is part of the objects' states, under the address of zeros, which no object has. Numbers in keys are big endian, times microseconds.
 //!
 //! | key | value |
@@ -13,19 +17,22 @@
 //! | `f` | the shard's [`Budget`] |
 //! | `m`, object, number | [`Pending`] |
 //! | `n` | the time of the newest entry |
-//! | `o`, object | the time of its turn, if its queue has a call |
-//! | `q`, object, time, call | [`Queued`] |
-//! | `s`, object, call | time and method of a scheduled call |
-//! | `t`, time, object | the time and the object: the turns in their order |
+//! | `o`, object | [`Turn`], if its queue has a call |
+//! | `q`, object, track, time, call | [`Queued`] |
+//! | `s`, object, call | [`Place`] of a scheduled call |
+//! | `t`, time, object | the time, the object and its first call: the turns in their order |
 //! | `w`, time, object, call | the same three: the messages in all queues, oldest first |
+//! | `z`, sponsor, object | the object: those with scheduled calls that wait for a refill |
 
+use super::gas::Purse;
 use super::pending::{self, Pending};
-use super::size::{Charge, Tally, Usage, row_cost};
+use super::size::{self, Charge, Tally, Usage, row_cost};
 use super::state::{Bytes, Changes, States, apply, decode};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::budget::Budget;
 use smt_consensus::ports::Task;
 use smt_types::credit::Credit;
+use smt_types::gas::Role;
 use smt_types::log::Item;
 use smt_types::operation::Failure;
 use smt_types::{Address, Amount, Canonical, Epoch, Seq};
@@ -73,20 +80,74 @@ impl Counters {
     }
 }
 
+/// The fields of a queued call that can be read without copying its arguments.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(super) struct Head {
+    pub(super) time_us: u64,
+    pub(super) call: u64,
+    /// 0 for what needs no gas to run.
+    pub(super) track: u8,
+    /// On whose behalf it was scheduled.
+    pub(super) behalf: Address,
+}
+
+/// The bytes of a [`Head`].
+const HEAD_BYTES: usize = 8 + 8 + 1 + 32;
+
+/// The track of the calls that are scheduled for a role.
+fn track_of(role: Role) -> u8 {
+    match role {
+        Role::Owner => 1,
+        Role::Member => 2,
+        Role::Guest => 3,
+    }
+}
+
 /// A call in an object's queue.
 #[derive(Clone, Debug, BorshSerialize, BorshDeserialize)]
 pub(super) struct Queued {
-    pub(super) time_us: u64,
-    pub(super) call: u64,
+    pub(super) head: Head,
     pub(super) source: Source,
 }
 
+/// Where a scheduled call is in its queue, and its method.
+#[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
+struct Place {
+    time_us: u64,
+    track: u8,
+    method: u32,
+}
+
+/// When an object's queue goes on.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(super) struct Turn {
+    /// The time of the turn, and the call that runs then.
+    pub(super) next: Option<(u64, Head)>,
+    /// The sponsor for whose refill some of its calls wait.
+    pub(super) sleeps_under: Option<Address>,
+}
+
 impl Queued {
+    /// A message or reply.
+    pub(super) fn arrival(time_us: u64, call: u64, source: Source) -> Queued {
+        Queued { head: Head { time_us, call, ..Head::default() }, source }
+    }
+
+    fn key(&self, object: &Address) -> Bytes {
+        queued_key(object, self.head.track, self.head.time_us, self.head.call)
+    }
+
+    /// Its row in the index of scheduled calls, if it is one.
+    fn place(&self) -> Option<Place> {
+        let Source::Schedule { method, .. } = self.source else { return None };
+        Some(Place { time_us: self.head.time_us, track: self.head.track, method })
+    }
+
     /// What its rows cost the object. A message takes one of the shard's places instead, and a reply the room that its message has reserved.
     pub(super) fn cost(&self, object: &Address) -> u64 {
-        let Source::Schedule { method, .. } = self.source else { return 0 };
-        let index = row_cost(scheduled_key(object, self.call).len(), (self.time_us, method).to_bytes().len());
-        row_cost(queued_key(object, self.time_us, self.call).len(), self.to_bytes().len()).saturating_add(index)
+        let Some(place) = self.place() else { return 0 };
+        let index = row_cost(scheduled_key(object, self.head.call).len(), place.to_bytes().len());
+        row_cost(self.key(object).len(), self.to_bytes().len()).saturating_add(index)
     }
 }
 
@@ -113,10 +174,12 @@ pub(super) enum Source {
 #[derive(Clone, Debug)]
 pub(super) enum Request {
     /// Adds a scheduled call, or a reply that is there at once.
-    Schedule(Queued),
+    Schedule(Box<Queued>),
     Cancel(u64),
     /// The object gets a new program, so its failing call need not wait any longer.
     Retry,
+    /// The object has got so much gas, or other rates. Scheduled calls that could not be paid for may go on.
+    Wake(u64),
 }
 
 /// The scheduled call of an object that has failed last. It is forgotten when a scheduled call of the same method succeeds.
@@ -146,8 +209,8 @@ pub(super) fn failing_key(object: &Address) -> Bytes {
     key(b'e', &[&object.0])
 }
 
-fn queued_key(object: &Address, time_us: u64, call: u64) -> Bytes {
-    key(b'q', &[&object.0, &time_us.to_be_bytes(), &call.to_be_bytes()])
+fn queued_key(object: &Address, track: u8, time_us: u64, call: u64) -> Bytes {
+    key(b'q', &[&object.0, &[track], &time_us.to_be_bytes(), &call.to_be_bytes()])
 }
 
 fn scheduled_key(object: &Address, call: u64) -> Bytes {
@@ -206,33 +269,94 @@ fn rows<T: Canonical>(states: &States, prefix: Bytes) -> impl Iterator<Item = T>
     states.with_prefix(prefix).filter_map(|(_, value)| decode(value))
 }
 
-/// An object's queue, in order.
-pub(super) fn queue<'a>(states: &'a States, object: &Address) -> impl Iterator<Item = Queued> + use<'a> {
-    rows(states, key(b'q', &[&object.0]))
+/// The call with this head.
+pub(super) fn queued(states: &States, object: &Address, head: &Head) -> Option<Queued> {
+    decode(states.get(&queued_key(object, head.track, head.time_us, head.call))?)
 }
 
-/// The time and number of each call in an object's queue. Unlike [`queue`], it does not copy their arguments.
-pub(super) fn heads<'a>(states: &'a States, object: &Address) -> impl Iterator<Item = (u64, u64)> + use<'a> {
-    states.with_prefix(key(b'q', &[&object.0])).filter_map(|(_, queued)| decode(queued.first_chunk::<16>()?))
+/// The calls of an object's queue in the order of their keys, from the beginning of a track on.
+fn calls_from<'a>(states: &'a States, object: &Address, track: u8) -> impl Iterator<Item = Head> + use<'a> {
+    let prefix = key(b'q', &[&object.0]);
+    let rows =
+        states.starting_at(&key(b'q', &[&object.0, &[track]])).take_while(move |(key, _)| key.starts_with(&prefix));
+    rows.filter_map(|(_, queued)| decode(queued.first_chunk::<HEAD_BYTES>()?))
 }
 
-/// The scheduled calls in an object's queue, in order. It does not read the payments and messages between them, which strangers can add.
+/// The first call of each track of an object's queue.
+pub(super) fn heads<'a>(states: &'a States, object: &'a Address) -> impl Iterator<Item = Head> {
+    let first = calls_from(states, object, 0).next();
+    std::iter::successors(first, |head| calls_from(states, object, head.track.checked_add(1)?).next())
+}
+
+/// The purse that pays for a queued call; `None` if it needs none.
+pub(super) fn purse(registry: &Address, states: &States, object: &Address, head: &Head) -> Option<Purse> {
+    (head.track > 0).then(|| Purse::of(registry, states, object, &head.behalf).for_follow_up())
+}
+
+/// From when on a call is due and can be paid for. Fails with the sponsor whose refill it needs.
+pub(super) fn ready_us(registry: &Address, states: &States, object: &Address, head: &Head) -> Result<u64, Address> {
+    // A call on behalf of somebody whose role has changed is due for moving to another track.
+    match purse(registry, states, object, head).filter(|purse| !is_misplaced(head, purse)) {
+        Some(purse) => Ok(purse.ready_us(states).ok_or(purse.holder)?.max(head.time_us)),
+        None => Ok(head.time_us),
+    }
+}
+
+pub(super) fn is_misplaced(head: &Head, purse: &Purse) -> bool {
+    head.track != track_of(purse.role)
+}
+
+/// The numbers of up to `limit` calls that will probably run in this order at `time_us`.
+pub(super) fn due(registry: &Address, states: &States, object: &Address, time_us: u64, limit: usize) -> Vec<u64> {
+    let mut due = Vec::new();
+    for head in heads(states, object) {
+        let Ok(ready_us) = ready_us(registry, states, object, &head) else { continue };
+        // A track that has had to wait for its rate will have to again.
+        let count = if ready_us > head.time_us { 1 } else { limit };
+        let track = calls_from(states, object, head.track).take_while(|next| next.track == head.track).take(count);
+        due.extend(
+            track.map(|next| (next.time_us.max(ready_us), next.call)).take_while(|(due_us, _)| *due_us <= time_us),
+        );
+    }
+    due.sort_unstable();
+    due.into_iter().take(limit).map(|(_, call)| call).collect()
+}
+
+pub(super) fn turn(states: &States, object: &Address) -> Turn {
+    size::value(states.get(&key(b'o', &[&object.0])))
+}
+
+/// The objects with scheduled calls that wait for a refill of `sponsor`.
+pub(super) fn sleepers<'a>(states: &'a States, sponsor: &Address) -> impl Iterator<Item = Address> + use<'a> {
+    rows(states, key(b'z', &[&sponsor.0]))
+}
+
+/// The scheduled calls in an object's queue, soonest first. It does not read the payments and messages between them, which strangers can add.
 pub(super) fn scheduled(states: &States, object: &Address) -> impl Iterator<Item = Queued> {
-    let heads = states
-        .with_prefix(key(b's', &[&object.0]))
-        .filter_map(|(key, value)| Some((decode::<(u64, u32)>(value)?.0, u64::from_be_bytes(*key.last_chunk()?))));
-    let heads: std::collections::BTreeSet<_> = heads.collect();
-    heads.into_iter().filter_map(|(time_us, call)| decode(states.get(&queued_key(object, time_us, call))?))
+    let rows = states.with_prefix(key(b's', &[&object.0]));
+    let calls =
+        rows.filter_map(|(key, place)| Some((decode::<Place>(place)?.time_us, u64::from_be_bytes(*key.last_chunk()?))));
+    let calls: std::collections::BTreeSet<_> = calls.collect();
+    calls.into_iter().filter_map(|(_, call)| decode(states.get(&scheduled_row(states, object, call)?)?))
+}
+
+fn place(states: &States, object: &Address, call: u64) -> Option<Place> {
+    decode(states.get(&scheduled_key(object, call))?)
+}
+
+/// The key of a scheduled call in its queue.
+fn scheduled_row(states: &States, object: &Address, call: u64) -> Option<Bytes> {
+    place(states, object, call).map(|place| queued_key(object, place.track, place.time_us, call))
 }
 
 /// When a scheduled call runs next.
 pub(super) fn scheduled_us(states: &States, object: &Address, call: u64) -> Option<u64> {
-    states.get(&scheduled_key(object, call)).and_then(decode::<(u64, u32)>).map(|(time_us, _)| time_us)
+    place(states, object, call).map(|place| place.time_us)
 }
 
 /// The methods of an object's scheduled calls.
 pub(super) fn scheduled_methods(states: &States, object: &Address) -> Vec<u32> {
-    rows::<(u64, u32)>(states, key(b's', &[&object.0])).map(|(_, method)| method).collect()
+    rows::<Place>(states, key(b's', &[&object.0])).map(|place| place.method).collect()
 }
 
 pub(super) fn counters(states: &States, object: &Address) -> Counters {
@@ -254,15 +378,17 @@ pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterat
     let expire = |(time_us, _, _)| Task { time_us, item: Item::Deliver { epoch: Epoch(0) } };
     let delivery = rows(states, key(b'a', &[])).next().map(deliver);
     let delivery = delivery.or_else(|| expired(states, until_us).next().map(expire));
-    let turns = rows::<(u64, Address)>(states, key(b't', &[])).take_while(move |(time_us, _)| *time_us <= until_us);
-    let first = |(time_us, object)| {
-        heads(states, &object).next().map(|(_, call)| Task { time_us, item: Item::Due { object, call } })
-    };
-    delivery.into_iter().chain(turns.take(limit).filter_map(first))
+    let turns =
+        rows::<(u64, Address, u64)>(states, key(b't', &[])).take_while(move |(time_us, ..)| *time_us <= until_us);
+    delivery
+        .into_iter()
+        .chain(turns.take(limit).map(|(time_us, object, call)| Task { time_us, item: Item::Due { object, call } }))
 }
 
 /// Changes the rows while an entry runs.
 pub(super) struct Queues<'a> {
+    pub(super) registry: Address,
+    pub(super) has_prices: bool,
     pub(super) states: &'a mut States,
     /// Gets the keys that change.
     pub(super) changed: &'a mut Vec<Bytes>,
@@ -330,7 +456,7 @@ impl Queues<'_> {
     /// Adds an arrival to an object's queue. It keeps the time of its cut, and so its order.
     pub(super) fn enqueue(&mut self, object: &Address, time_us: u64, source: Source) {
         let call = self.count(object, Counters::next_call);
-        self.push(object, &Queued { time_us, call, source });
+        self.push(object, &Queued::arrival(time_us, call, source));
         self.keep_turn(object);
     }
 
@@ -338,7 +464,7 @@ impl Queues<'_> {
     pub(super) fn take_expired(&mut self) -> Vec<Credit> {
         let expired: Vec<_> = expired(self.states, self.now()).take(DELIVER_MAX).collect();
         let take = |(time_us, object, call)| {
-            let queued: Queued = self.get(&queued_key(&object, time_us, call))?;
+            let queued: Queued = self.get(&queued_key(&object, 0, time_us, call))?;
             self.unqueue(&object, &queued);
             self.keep_turn(&object);
             if let Source::Message(message) = queued.source { Some(message) } else { None }
@@ -360,7 +486,8 @@ impl Queues<'_> {
     /// Does what a program has asked for.
     pub(super) fn grant(&mut self, object: &Address, request: &Request) {
         match request {
-            Request::Schedule(queued) => self.push(object, queued),
+            Request::Schedule(queued) => self.file(object, Queued::clone(queued)),
+            Request::Wake(_) => {}
             Request::Cancel(call) => self.cancel(object, *call),
             Request::Retry => {
                 if let Some(Failing { call, .. }) = self.get(&failing_key(object)) {
@@ -371,26 +498,44 @@ impl Queues<'_> {
         self.keep_turn(object);
     }
 
+    /// Adds a call to the track of whoever it is for.
+    fn file(&mut self, object: &Address, mut queued: Queued) {
+        if self.has_prices && queued.place().is_some() {
+            let Purse { holder, role, .. } = Purse::of(&self.registry, self.states, object, &queued.head.behalf);
+            // What an owner has scheduled remains the object's own work after it is sealed or handed over.
+            let behalf = if role == Role::Owner { holder } else { queued.head.behalf };
+            queued.head = Head { track: track_of(role), behalf, ..queued.head };
+        }
+        self.push(object, &queued);
+    }
+
+    /// Moves a scheduled call to the track on which it belongs now.
+    pub(super) fn refile(&mut self, object: &Address, queued: Queued) {
+        self.unqueue(object, &queued);
+        self.file(object, queued);
+        self.keep_turn(object);
+    }
+
     fn push(&mut self, object: &Address, queued: &Queued) {
-        self.put(queued_key(object, queued.time_us, queued.call), queued);
-        let Queued { time_us, call, .. } = *queued;
-        match queued.source {
-            Source::Schedule { method, .. } => self.put(scheduled_key(object, call), &(time_us, method)),
-            Source::Message(_) => self.put(waiting_key(object, time_us, call), &(time_us, *object, call)),
-            Source::Reply(_) => {}
+        self.put(queued.key(object), queued);
+        let Head { time_us, call, .. } = queued.head;
+        if let Some(place) = queued.place() {
+            self.put(scheduled_key(object, call), &place);
+        } else if let Source::Message(_) = queued.source {
+            self.put(waiting_key(object, time_us, call), &(time_us, *object, call));
         }
     }
 
     fn unqueue(&mut self, object: &Address, queued: &Queued) {
-        self.remove(queued_key(object, queued.time_us, queued.call));
-        self.remove(waiting_key(object, queued.time_us, queued.call));
+        self.remove(queued.key(object));
+        self.remove(waiting_key(object, queued.head.time_us, queued.head.call));
     }
 
     /// Removes a scheduled call. Messages and replies cannot be removed so.
     fn cancel(&mut self, object: &Address, call: u64) {
-        let Some(time_us) = scheduled_us(self.states, object, call) else { return };
+        let Some(row) = scheduled_row(self.states, object, call) else { return };
         self.remove(scheduled_key(object, call));
-        self.remove(queued_key(object, time_us, call));
+        self.remove(row);
         self.count(object, |counters| counters.scheduled = counters.scheduled.saturating_sub(1));
     }
 
@@ -399,12 +544,12 @@ impl Queues<'_> {
         let now = self.now();
         self.unqueue(object, first);
         if let Source::Schedule { every_us, .. } = first.source {
-            match now.saturating_sub(first.time_us).checked_rem(every_us) {
+            match now.saturating_sub(first.head.time_us).checked_rem(every_us) {
                 Some(late) => {
                     let time_us = now.saturating_sub(late).saturating_add(every_us);
-                    self.push(object, &Queued { time_us, ..first.clone() });
+                    self.push(object, &Queued { head: Head { time_us, ..first.head }, source: first.source.clone() });
                 }
-                None => self.cancel(object, first.call),
+                None => self.cancel(object, first.head.call),
             }
         }
         self.set_turn(object, now);
@@ -429,13 +574,14 @@ impl Queues<'_> {
     /// Moves a repeated call that has failed `count` times in a row. Each failure after the first doubles its pause. It moves by whole periods, so
     /// a call for each full minute stays one.
     fn back_off(&mut self, object: &Address, call: u64, count: u32) -> Option<()> {
-        let old = queued_key(object, scheduled_us(self.states, object, call)?, call);
+        let old = scheduled_row(self.states, object, call)?;
         let mut queued: Queued = self.get(&old)?;
         let Source::Schedule { every_us, failures, .. } = &mut queued.source else { return None };
         let periods = 2u64.saturating_pow(count.saturating_sub(1)).min(BACK_OFF_US_MAX.checked_div(*every_us)?);
         let (now, skipped_us) = (self.now(), every_us.saturating_mul(periods.saturating_sub(1)));
-        let next_us = queued.time_us.saturating_sub(now).saturating_sub(1).checked_rem(*every_us)?.saturating_add(1);
-        (*failures, queued.time_us) = (count, now.saturating_add(next_us).saturating_add(skipped_us));
+        let next_us =
+            queued.head.time_us.saturating_sub(now).saturating_sub(1).checked_rem(*every_us)?.saturating_add(1);
+        (*failures, queued.head.time_us) = (count, now.saturating_add(next_us).saturating_add(skipped_us));
         self.remove(old);
         self.push(object, &queued);
         self.keep_turn(object);
@@ -451,22 +597,55 @@ impl Queues<'_> {
         u64::try_from(calls.len()).unwrap_or(u64::MAX)
     }
 
-    /// An object's queue has changed. If it was waiting for its turn, it does not lose its rank.
-    fn keep_turn(&mut self, object: &Address) {
-        let turn = self.get(&key(b'o', &[&object.0])).unwrap_or(u64::MAX);
-        self.set_turn(object, turn.min(self.now()));
+    /// An object's queue or its gas has changed. If it was waiting for its turn, it does not lose its rank.
+    pub(super) fn keep_turn(&mut self, object: &Address) {
+        let time_us = turn(self.states, object).next.map_or(u64::MAX, |(time_us, _)| time_us);
+        self.set_turn(object, time_us.min(self.now()));
     }
 
-    /// An object's turn comes when its first call is due, and not before `earliest_us`.
+    /// An object's turn comes when its first call is ready, and not before `earliest_us`.
     pub(super) fn set_turn(&mut self, object: &Address, earliest_us: u64) {
-        let own = key(b'o', &[&object.0]);
-        let in_order = |time_us: u64| key(b't', &[&time_us.to_be_bytes(), &object.0]);
-        if let Some(old) = self.get(&own) {
-            self.remove(in_order(old));
+        self.choose_turn(object, earliest_us, |_, ready_us| ready_us);
+    }
+
+    /// An object's turn has come, but others have used the rate meanwhile. Nobody pays for such a turn, and many objects may wait for one
+    /// rate. So its calls now wait at least as long again as they are late.
+    pub(super) fn postpone(&mut self, object: &Address) {
+        let now = self.now();
+        let pause_us = |head: &Head| now.saturating_sub(head.time_us).min(BACK_OFF_US_MAX);
+        self.choose_turn(object, now, |head, ready_us| {
+            if ready_us > now { ready_us.max(now.saturating_add(pause_us(head))) } else { ready_us }
+        });
+    }
+
+    /// Replaces an object's turn. `time_of` gets the head of each track, and when that is ready.
+    fn choose_turn(&mut self, object: &Address, earliest_us: u64, time_of: impl Fn(&Head, u64) -> u64) {
+        let (old, mut new) = (turn(self.states, object), Turn::default());
+        for head in heads(self.states, object) {
+            match ready_us(&self.registry, self.states, object, &head).map(|ready_us| time_of(&head, ready_us)) {
+                Ok(time_us)
+                    if new.next.is_none_or(|(other_us, other)| (time_us, head.call) < (other_us, other.call)) =>
+                {
+                    new.next = Some((time_us, head));
+                }
+                Ok(_) => {}
+                Err(sponsor) => new.sleeps_under = Some(sponsor),
+            }
         }
-        let turn = heads(self.states, object).next().map(|(time_us, _)| time_us.max(earliest_us));
-        let Some(turn) = turn else { return self.remove(own) };
-        self.put(in_order(turn), &(turn, *object));
-        self.put(own, &turn);
+        new.next = new.next.map(|(time_us, head)| (time_us.max(earliest_us), head));
+        let in_order = |time_us: u64| key(b't', &[&time_us.to_be_bytes(), &object.0]);
+        let asleep = |sponsor: Address| key(b'z', &[&sponsor.0, &object.0]);
+        let indexed = old.next.map(|(time_us, _)| in_order(time_us)).into_iter().chain(old.sleeps_under.map(asleep));
+        indexed.for_each(|key| self.remove(key));
+        if let Some((time_us, head)) = new.next {
+            self.put(in_order(time_us), &(time_us, *object, head.call));
+        }
+        if let Some(sponsor) = new.sleeps_under {
+            self.put(asleep(sponsor), object);
+        }
+        match size::row(&new) {
+            Some(row) => self.set(key(b'o', &[&object.0]), Some(row)),
+            None => self.remove(key(b'o', &[&object.0])),
+        }
     }
 }

@@ -1,13 +1,14 @@
 //! Quotas as the rest of a node sees them, and the check that their books are right.
 
 use super::charges::charge;
+use super::gas::fraction_key;
 use super::live::LiveObjects;
 use super::price::price_of;
 use super::queue::{self, Counters, Queued, Source};
 use super::records::{self, program_key, programs_used};
-use super::registry::managed_object;
-use super::size::{self, Quota, Tally, Usage, units_key, users_key};
+use super::size::{self, Quota, Tally, Usage, Users, units_key, users_key};
 use super::state::{Bytes, States, decode, full_key};
+use smt_types::gas::FEE_GAS;
 use smt_types::{Address, Amount, Canonical, Digest};
 use std::collections::BTreeMap;
 
@@ -33,7 +34,7 @@ impl LiveObjects {
     /// The weight of an object or a key when the shard's capacity is shared. It is at least 1.
     ///
     /// All purchases wait in the registry's one queue, and each has cost a fee. So it weighs as much as its space, and cheap payments cannot
-    /// clog it in a busy shard. Calls of the table are free, so that gets no such weight.
+    /// clog it in a busy shard.
     #[must_use]
     pub fn units(&self, holder: &Address) -> u32 {
         if *holder == self.registry && self.limits.prices.is_some() {
@@ -54,13 +55,6 @@ impl LiveObjects {
         price_of(&self.limits.prices?, self.units_in_use(), 1)
     }
 
-    /// Whether a key may make this call of the registry: it has a quota, or manages an object of its own.
-    #[must_use]
-    pub fn may_call_registry(&self, caller: &Address, method: u32, arguments: &[u8]) -> bool {
-        let managed = || self.instance(&managed_object(method, arguments)?);
-        self.capacity(caller) > 0 || managed().is_some_and(|object| object.owner == *caller && !object.is_removed())
-    }
-
     /// The first `limit` programs of which a key has uploaded parts, published or not.
     #[must_use]
     pub fn uploads(&self, uploader: &Address, limit: usize) -> Vec<Digest> {
@@ -68,7 +62,7 @@ impl LiveObjects {
     }
 
     /// Counts all rows again. Each holder's usage must be the cost of its rows and fit its quota, the units must add up and stay below the cap,
-    /// the registry's balance must hold all deposits, and each object's account its balance. `account`: a balance at the newest cut.
+    /// the registry's balance must hold all deposits and the price of all gas, and each object's account its balance. `account`: a balance at the newest cut.
     ///
     /// Cost: reads every row.
     ///
@@ -76,12 +70,11 @@ impl LiveObjects {
     /// The first of these that does not hold.
     pub fn audit(&self, account: impl Fn(&Address) -> Amount) -> Result<(), String> {
         let (storage, nothing) = (self.storage(), States::new());
-        let (mut tally, mut users) = (Tally::default(), BTreeMap::new());
+        let (mut tally, mut users) = (Tally::default(), BTreeMap::<Digest, Users>::new());
         for (key, value) in self.states.iter() {
             tally.change(&nothing, None, charge(&storage, &key, value));
-            for program in programs_used(&self.registry, &key, value) {
-                let count: &mut u64 = users.entry(program).or_default();
-                *count = count.saturating_add(1);
+            for (program, bytes) in programs_used(&self.registry, &key, value) {
+                users.entry(program).or_default().count(bytes, 1);
             }
         }
         let exists = |holder: &Address| !holder.is_object() || self.has(holder) || self.instance(holder).is_some();
@@ -113,7 +106,16 @@ impl LiveObjects {
         let is_right = units == u64::from(in_use) && in_use <= cap;
         require(is_right, || format!("quotas have {units} units, {in_use} are on record, and the cap is {cap}"))?;
         let held = queue::counters(&self.states, &self.registry).balance;
-        require(u128::from(held.0) >= deposits, || format!("the registry has {held} for deposits of {deposits}"))?;
+        // Amounts are in fractions of a base unit here, so that nothing is rounded.
+        let mut owed =
+            deposits.saturating_mul(FEE_GAS.into()).saturating_add(size::value(self.states.get(&fraction_key())));
+        for holder in holders(b'g') {
+            require(exists(&holder), || format!("{holder:?} has gas, and is no object"))?;
+            owed =
+                owed.saturating_add(u128::from(self.gas(&holder).balance).saturating_mul(self.limits.fee().0.into()));
+        }
+        let owed = owed.div_ceil(FEE_GAS.into());
+        require(u128::from(held.0) >= owed, || format!("the registry has {held} for deposits and gas of {owed}"))?;
         let is_message = |queued: &Queued| matches!(queued.source, Source::Message(_));
         let queued = self.ledger_rows(b'q').filter_map(|(_, row)| decode(row)).filter(is_message).count();
         let indexed = queue::messages(&self.states).count();

@@ -18,7 +18,7 @@ use smt_types::{Address, Canonical, Digest};
 /// Most parts: the longest module fits even if each is only half full.
 pub(super) const PARTS_MAX: u32 = 17;
 
-/// Who has uploaded a program, in how many parts, and its length.
+/// Who has uploaded a program, in how many parts, and its length. The uploader is the address of zeros once the publisher has withdrawn.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Published {
     pub(super) uploader: Address,
@@ -102,27 +102,38 @@ pub(super) fn charge(key: &[u8], value: &[u8], cost: u64) -> Option<Charge> {
     let address = |bytes: &[u8]| bytes.first_chunk().copied().map(Address);
     let other = |other| Usage { other, ..Usage::default() };
     let (name, rest) = key.split_at(key.iter().position(|byte| *byte == 0)?);
-    match name {
+    let charge = match name {
         b"part" => Some((address(rest.get(1..)?)?, other(cost))),
         b"program" => {
             let Published { uploader, length, .. } = decode(value)?;
             Some((uploader, other(cost.saturating_add(compiled_cost(length)))))
         }
         b"object" => {
-            let closed = decode::<Instance>(value)?.upgrade.filter(|upgrade| !upgrade.is_open());
-            let reserved = closed.map_or(0, |upgrade| upgrade.reserved);
-            Some((address(rest.get(1..)?)?, Usage { reserved, ..other(OBJECT_BYTES) }))
+            let instance: Instance = decode(value)?;
+            let bytes = instance.programs().map(|(_, bytes)| bytes).fold(OBJECT_BYTES, u64::saturating_add);
+            let reserved = instance.upgrade.filter(|upgrade| !upgrade.is_open()).map_or(0, |upgrade| upgrade.reserved);
+            Some((address(rest.get(1..)?)?, Usage { reserved, ..other(bytes) }))
         }
         _ => None,
-    }
+    };
+    // Each object of a program without a publisher pays for all of it.
+    charge.filter(|(holder, _)| *holder != Address::default())
 }
 
-/// The programs that a row of all states keeps from being removed: those of an instance.
-pub(super) fn programs_used(registry: &Address, full: &[u8], value: &[u8]) -> impl Iterator<Item = Digest> + use<> {
+/// The programs that a row of all states keeps from being deleted, with the bytes that it pays for each. Only an instance has any.
+pub(super) fn programs_used(
+    registry: &Address,
+    full: &[u8],
+    value: &[u8],
+) -> impl Iterator<Item = (Digest, u64)> + use<> {
     let is_instance = full.strip_prefix(&registry.0[..]).is_some_and(|key| key.starts_with(b"object\0"));
-    let instance = is_instance.then(|| decode::<Instance>(value)).flatten();
-    let programs = |Instance { program, upgrade, .. }| {
-        [Some(program), upgrade.map(|upgrade| upgrade.program).filter(|new| *new != program)]
-    };
-    instance.into_iter().flat_map(programs).flatten()
+    is_instance.then(|| decode::<Instance>(value)).flatten().into_iter().flat_map(|instance| instance.programs())
+}
+
+/// The keys of all rows of a program, if it has no publisher.
+pub(super) fn abandoned(registry: &Address, states: &States, program: &Digest) -> Vec<Vec<u8>> {
+    let (nobody, own) = (Address::default(), full_key(registry, &program_key(program)));
+    let published = states.get(&own).and_then(decode::<Published>).filter(|published| published.uploader == nobody);
+    let part = |number| full_key(registry, &part_key(program, &nobody, number));
+    published.map_or_else(Vec::new, |published| (0..published.parts).map(part).chain([own]).collect())
 }

@@ -1,7 +1,7 @@
 //! The built-in program through which clients publish programs, and create and upgrade objects.
 //!
 //! A module does not fit into one operation, so it is uploaded in parts. Its hash identifies it. `registry.json` describes the methods, and
-//! `records.rs` the state. On a network with prices, a payment to the registry buys storage (`deposits.rs`).
+//! `records.rs` the state. On a network with prices, a payment to the registry buys storage (`deposits.rs`) or gas (`refills.rs`).
 
 use super::bill::Expense;
 use super::built_in::{answer, read};
@@ -10,15 +10,16 @@ use super::creation::NO_ARGUMENTS;
 use super::description::{INIT, MethodKind, UPGRADE};
 use super::failure::{invalid_arguments, refuse, unknown_method, unknown_object};
 use super::instance::{Instance, Step, Upgrade};
-use super::price::read_memo;
+use super::price::{Goods, read_memo};
 use super::program::Program;
 use super::programs::Programs;
-use super::queue::{Counters, Request, counters, counters_key, queue, scheduled_methods};
+use super::queue::{Counters, Request, counters, counters_key, heads, scheduled_methods};
 use super::records::{PART_BYTES, PARTS_MAX, Published, key, object_key, part_key, program_key};
 use super::removal::check_no_pending;
-use super::size::{Quota, Storage, quota_key, usage, users_key};
+use super::size::{Storage, usage};
 use super::state::{Changes, decode, full_key};
 use ciborium::Value;
+use smt_types::gas::Rates;
 use smt_types::operation::{Failure, Outcome};
 pub use smt_types::registry::RegistryMethod;
 use smt_types::{Address, Amount, Canonical, Digest, Domain, Prices, ShardAddress, hash};
@@ -32,20 +33,6 @@ pub const MAX_REGISTRY_FUEL: u64 = 60_000_000;
 
 /// The method that takes payments.
 const FUND: u32 = 11;
-
-/// The refusal of a key without a quota, which admission gives too.
-pub const NO_QUOTA: &str = "this key has no storage quota in this shard, so it can only manage objects that it owns. \
-    Check that the right key signs. To publish or create something, `smt-node object publish` and `create` buy what is missing";
-
-/// The object whose owner may make this call without a quota: the object's own deposit stands for the key, which thus never has to pay to
-/// get money back. It reads only the beginning of the arguments, in their shortest form, because admission asks too.
-pub(super) fn managed_object(method: u32, arguments: &[u8]) -> Option<Address> {
-    use RegistryMethod::{Cancel, HandOver, Release, Remove, Seal};
-    // An array of one or two items, and a string of 32 bytes.
-    let [0x81 | 0x82, 0x58, 32, rest @ ..] = arguments else { return None };
-    let is_managing = [Cancel, Seal, Release, Remove, HandOver].into_iter().any(|managing| managing as u32 == method);
-    rest.first_chunk().copied().map(Address).filter(|object| is_managing && object.is_object())
-}
 
 /// The program.
 #[derive(Debug)]
@@ -81,11 +68,13 @@ impl Registry {
     }
 
     fn publish(&self, call: &mut Call, program: Digest, parts: u32) -> Outcome {
-        let place = program_key(&program);
-        if call.read(&place)?.is_some() {
+        let (place, uploader) = (program_key(&program), call.context.caller);
+        if let Some(published) = call.published(&program)? {
+            if published.uploader == Address::default() {
+                call.change_publisher(&program, published, uploader)?;
+            }
             return answer(&());
         }
-        let uploader = call.context.caller;
         let mut bytes = Vec::new();
         if parts > PARTS_MAX {
             return Err(refuse("bad_part", format!("a module has at most {PARTS_MAX} parts")));
@@ -104,16 +93,10 @@ impl Registry {
     }
 
     fn create(&self, call: &mut Call, program: Digest, arguments: &[u8], near: Option<Address>) -> Outcome {
-        self.check_published(call, &program)?;
         let has_init = self.programs.get(&program).is_some_and(|module| module.description.init().is_some());
         let object = call.add_object(self.shard, program, near)?;
         call.initialise(&self.storage, object, has_init, arguments)?;
         answer(&Value::Bytes(object.0.to_vec()))
-    }
-
-    fn check_published(&self, call: &mut Call, program: &Digest) -> Result<(), Failure> {
-        let found = call.read(&program_key(program))?;
-        found.map(|_| ()).ok_or_else(|| refuse("unknown_program", format!("program {program} was not published here")))
     }
 
     /// An object that somebody has created.
@@ -138,11 +121,14 @@ impl Registry {
     /// The same, if it is not sealed.
     fn own_unsealed(call: &mut Call, object: &Address) -> Result<Instance, Failure> {
         let found = Some(Registry::own_at_rest(call, object)?).filter(|found| !found.is_sealed);
-        found.ok_or_else(|| refuse("sealed", "the object is sealed: it keeps its program and its storage for ever"))
+        found.ok_or_else(|| {
+            refuse("sealed", "the object is sealed: it keeps its program, its storage and its gas for ever")
+        })
     }
 
     fn seal(call: &mut Call, object: Address) -> Outcome {
-        let instance = Instance { is_sealed: true, ..Registry::own_at_rest(call, &object)? };
+        let found = Registry::own_at_rest(call, &object)?;
+        let instance = Instance { is_sealed: true, ancestor: found.ancestor.filter(|_| found.is_sealed), ..found };
         call.write(&object_key(&object), Some(&instance.to_bytes()))?;
         answer(&())
     }
@@ -151,7 +137,10 @@ impl Registry {
         let found = Registry::own_at_rest(call, &object)?;
         // The storage no longer goes back to an object that has created it, because that may belong to the former owner. But no owner may
         // divert the storage of a sealed object.
-        let instance = Instance { owner, creator: found.creator.filter(|_| found.is_sealed), ..found };
+        let creator = found.creator.filter(|_| found.is_sealed);
+        // The new owner must not be able to lock the deposit of the program's publisher.
+        let program_bytes = call.program_bytes(&found.program, None)?;
+        let instance = Instance { owner, creator, ancestor: None, program_bytes, ..found };
         if owner == object {
             return Err(invalid_arguments("an object cannot own itself. To give it up, seal it"));
         }
@@ -173,7 +162,7 @@ impl Registry {
 
     fn upgrade(&self, call: &mut Call, object: Address, program: Digest) -> Outcome {
         let mut instance = Registry::own_unsealed(call, &object)?;
-        self.check_published(call, &program)?;
+        let program_bytes = call.program_bytes(&program, Some(instance.owner))?;
         let module =
             |program| self.programs.get(program).ok_or_else(|| refuse("unknown_program", "the program is not here"));
         let (old, new) = (module(&instance.program)?, module(&program)?);
@@ -198,12 +187,12 @@ impl Registry {
         let step = if new.description.converts(&old.description) {
             Some(Step::Save(Vec::new()))
         } else {
-            instance.program = program;
+            (instance.program, instance.program_bytes) = (program, program_bytes);
             let dropped = new.description.obsolete(&old.description);
             (!dropped.is_empty()).then_some(Step::Clear(dropped))
         };
         let reserved = usage(call.states(), &object).state.saturating_mul(2);
-        instance.upgrade = step.map(|step| Upgrade { program, step, reserved });
+        instance.upgrade = step.map(|step| Upgrade { program, step, reserved, program_bytes });
         if instance.upgrade.is_some() {
             call.write(&key("upgrade", &[&object.0]), Some(&[]))?;
         }
@@ -223,19 +212,39 @@ impl Registry {
     }
 
     fn prices(&self) -> Result<Prices, Failure> {
-        self.storage.prices.ok_or_else(|| refuse("no_prices", "storage is free on this network, so it has no units"))
+        self.storage.prices.ok_or_else(|| {
+            refuse("no_prices", "storage and work are free on this network, so it has no units and no gas")
+        })
     }
 
     /// Takes a payment. If this fails, the whole amount goes back.
     fn fund(&self, call: &mut Call, (amount, memo, _): (u64, String, bool)) -> Outcome {
         let prices = self.prices()?;
-        let usage = "the memo is an address without its prefix, and then perhaps a space and a number of units";
-        let (holder, target) = read_memo(&memo).ok_or_else(|| refuse("bad_memo", usage))?;
-        if holder.is_object() {
-            Registry::find(call, &holder)?;
+        let usage = "the memo is an address without its prefix, and then perhaps a space and a number of units or the word `gas`";
+        let (holder, goods) = read_memo(&memo, call.context.caller).ok_or_else(|| refuse("bad_memo", usage))?;
+        match goods {
+            Goods::Storage(target) => {
+                if holder.is_object() {
+                    Registry::find(call, &holder)?;
+                }
+                call.buy(&prices, &holder, target, Amount(amount))?;
+            }
+            Goods::Gas => {
+                self.check_gas_holder(call, &holder)?;
+                call.buy_gas(&prices, &holder, Amount(amount))?;
+            }
         }
-        call.buy(&prices, &holder, target, Amount(amount))?;
         answer(&())
+    }
+
+    /// Keys, objects and the table can have gas. The registry sponsors nobody.
+    fn check_gas_holder(&self, call: &mut Call, holder: &Address) -> Result<(), Failure> {
+        self.prices()?;
+        if holder.is_object() && *holder != self.storage.table {
+            Registry::find(call, holder).map(drop)
+        } else {
+            Ok(())
+        }
     }
 
     fn assign(&self, call: &mut Call, object: Address, units: u32) -> Outcome {
@@ -245,14 +254,15 @@ impl Registry {
         answer(&())
     }
 
-    fn release(&self, call: &mut Call, holder: Address, units: u32) -> Outcome {
+    /// Checks that the caller may get the deposit and the gas of `holder` back.
+    fn check_release(&self, call: &mut Call, holder: &Address) -> Result<Prices, Failure> {
         let prices = self.prices()?;
         if holder.is_object() {
-            Registry::own_unsealed(call, &holder)?;
-        } else if holder != call.context.caller {
-            return Err(refuse("not_owner", "only a key itself may release its units"));
+            Registry::own_unsealed(call, holder)?;
+        } else if *holder != call.context.caller {
+            return Err(refuse("not_owner", "only a key itself may release its units or its gas"));
         }
-        answer(&call.release(&prices, &holder, units)?.0)
+        Ok(prices)
     }
 
     fn remove(&self, call: &mut Call, object: Address) -> Outcome {
@@ -262,33 +272,13 @@ impl Registry {
         if balance != Amount::ZERO {
             return Err(refuse("not_empty", format!("the object has a balance of {balance}: pay it out first")));
         }
-        if queue(call.states(), &object).next().is_some() {
+        if heads(call.states(), &object).next().is_some() {
             let text = "calls wait in the object's queue: cancel its scheduled calls, and let the others run";
             return Err(refuse("not_empty", text));
         }
         call.set_row(counters_key(&object), None)?;
         call.pay(WRITE_FUEL.saturating_mul(3), 0)?;
         call.remove_object(&object, instance);
-        answer(&())
-    }
-
-    fn remove_program(&self, call: &mut Call, program: Digest) -> Outcome {
-        let caller = call.context.caller;
-        let published = call.read(&program_key(&program))?.and_then(|bytes| decode::<Published>(&bytes));
-        let is_publisher = published.is_some_and(|published| published.uploader == caller);
-        let users: u64 = call.tallied(&users_key(&program))?;
-        if is_publisher && users > 0 {
-            return Err(refuse("in_use", format!("objects still run this program ({users}): remove them first")));
-        }
-        for number in 0..PARTS_MAX {
-            call.write(&part_key(&program, &caller, number), None)?;
-        }
-        if is_publisher {
-            call.write(&program_key(&program), None)?;
-        }
-        if call.changes.is_empty() {
-            return Err(refuse("unknown_program", format!("this key has uploaded no part of program {program}")));
-        }
         answer(&())
     }
 }
@@ -314,10 +304,6 @@ impl Program for Registry {
         // An object of another shard has no record and no quota here.
         if !self.shard.contains(&caller) && caller.is_object() {
             return Err(refuse("other_shard", "an object can use only the registry of its own shard"));
-        }
-        if self.storage.capacity(&caller, call.tallied::<Quota>(&quota_key(&caller))?) == 0 {
-            let object = managed_object(method, arguments).ok_or_else(|| refuse("no_quota", NO_QUOTA))?;
-            Registry::own(call, &object)?;
         }
         let hash = |value: Value| hash_of(value).ok_or_else(|| invalid_arguments("programs and objects have 32 bytes"));
         match method {
@@ -362,7 +348,9 @@ impl Program for Registry {
             }
             8 => {
                 let (holder, units) = read(arguments, 2, "release takes [holder, units]: bytes and a number")?;
-                self.release(call, Address(hash(holder)?), units)
+                let holder = Address(hash(holder)?);
+                let prices = self.check_release(call, &holder)?;
+                answer(&call.release(&prices, &holder, units)?.0)
             }
             9 => {
                 let (object,): (Value,) = read(arguments, 1, "remove takes [object]: bytes")?;
@@ -370,12 +358,34 @@ impl Program for Registry {
             }
             10 => {
                 let (program,): (Value,) = read(arguments, 1, "remove_program takes [program]: bytes")?;
-                self.remove_program(call, Digest(hash(program)?))
+                call.remove_program(&Digest(hash(program)?))?;
+                answer(&())
             }
             12 => {
                 let (object, owner): (Value, Value) =
                     read(arguments, 2, "hand_over takes [object, owner]: bytes and bytes")?;
                 Registry::hand_over(call, Address(hash(object)?), Address(hash(owner)?))
+            }
+            13 => {
+                let (holder, gas) = read(arguments, 2, "give_gas takes [holder, gas]: bytes and a number")?;
+                let holder = Address(hash(holder)?);
+                self.check_gas_holder(call, &holder)?;
+                call.give_gas(&holder, gas)?;
+                answer(&())
+            }
+            14 => {
+                let (holder,): (Value,) = read(arguments, 1, "release_gas takes [holder]: bytes")?;
+                let holder = Address(hash(holder)?);
+                let prices = self.check_release(call, &holder)?;
+                answer(&call.release_gas(&prices, &holder)?.0)
+            }
+            15 => {
+                let (object, member, guests) =
+                    read(arguments, 3, "set_rates takes [object, member, guests]: bytes and two numbers")?;
+                let object = Address(hash(object)?);
+                let is_sealed = self.prices().and_then(|_| Registry::own(call, &object))?.is_sealed;
+                call.set_rates(&object, is_sealed, Rates { member, guests })?;
+                answer(&())
             }
             _ => Err(unknown_method(method)),
         }

@@ -3,6 +3,7 @@
 use super::built_in::unwritten;
 use super::call::{Call, Context};
 use super::failure::refuse;
+use super::gas::{Gas, gas_key};
 use super::instance::Instance;
 use super::live::{Done, LiveObjects};
 use super::records::instance_key;
@@ -40,9 +41,10 @@ pub fn rehearse(
     let (object, owner) = (Address([1; 32]), Address([2; 32]));
     let mut live = LiveObjects::new(ShardAddress::ROOT, smt_types::Limits::PUBLIC, rules, States::new(), 0);
     let [old, new] = [old, new].map(|module| (program_hash(module), module));
-    // Whether the storage suffices is for the caller to say.
+    // Whether the storage and the gas suffice is for the caller to say.
     let boundless = size::row(&Quota { units: u32::MAX, ..Quota::default() });
     let mut changes = Changes::from([object, owner].map(|holder| (quota_key(&holder), boundless.clone())));
+    changes.insert(gas_key(&object), size::row(&Gas { balance: u64::MAX, ..Gas::default() }));
     for (program, module) in [old, new] {
         live.programs.insert(program, module)?;
         changes.extend(Registry::published(&live.registry, &program));

@@ -59,7 +59,8 @@ impl Call {
     pub(super) fn remove_object(&mut self, object: &Address, mut instance: Instance) {
         let registry = self.context.registry;
         let mut set = |key: Vec<u8>, value: &[u8]| self.changes.insert(key.into(), Some(value.into()));
-        instance.upgrade = Some(Upgrade { program: instance.program, step: Step::Remove, reserved: 0 });
+        instance.upgrade =
+            Some(Upgrade { program: instance.program, step: Step::Remove, reserved: 0, program_bytes: 0 });
         set(upgrade_key(&registry, &object.0), &[]);
         set(instance_key(&registry, object), &instance.to_bytes());
     }

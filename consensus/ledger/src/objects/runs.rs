@@ -4,6 +4,7 @@ use super::live::{Done, LiveObjects};
 use super::state::{Bytes, Changes};
 use smt_consensus::ports::{Executed, ObjectChanges, Ran, Runner};
 use smt_trie::Key;
+use smt_types::Amount;
 use smt_types::credit::Credit;
 use smt_types::log::Entry;
 use smt_types::proof::Record;
@@ -22,6 +23,8 @@ pub(super) struct Run {
     pub(super) changes: Changes,
     /// Payments and messages of objects.
     pub(super) sent: Vec<Credit>,
+    /// The price of the gas that it has spent.
+    pub(super) gas_fees: Amount,
     /// The keys of its operations' records.
     pub(super) operations: Vec<Key>,
 }
@@ -43,6 +46,7 @@ impl Run {
             position: live.ran,
             changes: done.changed.iter().map(with_value).collect(),
             sent: done.ran.iter().flat_map(|ran| ran.notes.sent.clone()).collect(),
+            gas_fees: done.gas_fees,
             operations: done.ran.iter().map(key).collect(),
         }
     }

@@ -9,6 +9,7 @@ use super::messages::unread;
 use super::outbound::SEND_FUEL;
 use super::queue::{self, Failing, Request, Source, failing_key};
 use super::state::decode;
+use super::tab::Tab;
 use super::upgrade::ENTRY_STEPS;
 use smt_consensus::ports::Task;
 use smt_types::log::{Item, UPGRADE_STEP};
@@ -29,9 +30,11 @@ impl LiveObjects {
     pub(crate) fn tasks_from(&self, first: &Item, time_us: u64, limit: usize) -> Vec<Item> {
         match *first {
             Item::Due { call: UPGRADE_STEP, .. } => vec![first.clone(); ENTRY_STEPS.min(limit)],
-            Item::Due { object, .. } => {
-                let due = queue::heads(&self.states, &object).take_while(|(due_us, _)| *due_us <= time_us);
-                due.take(limit).map(|(_, call)| Item::Due { object, call }).collect()
+            Item::Due { object, call } => {
+                let due = queue::due(&self.registry, &self.states, &object, time_us, limit);
+                // If gas has changed the order since the turn was set, this item corrects the turn.
+                let calls = if due.first() == Some(&call) { due } else { vec![call] };
+                calls.into_iter().map(|call| Item::Due { object, call }).collect()
             }
             Item::Deliver { .. } | Item::Operation(_) => vec![first.clone()],
         }
@@ -69,13 +72,26 @@ impl LiveObjects {
         queue::waiting(&self.states)
     }
 
-    /// Runs a `Due` item. Nothing happens unless `call` is the first in the queue of the context's object, and its time has come.
+    /// Runs a `Due` item. Nothing happens unless `call` is the first in the queue of the context's object, its time has come, and it can be paid for.
     pub(super) fn run_due(&mut self, call: u64, context: Context, done: &mut Done) -> Option<Called> {
         let Context { object, time_us, .. } = context;
-        queue::heads(&self.states, &object).next().filter(|(due_us, first)| *first == call && *due_us <= time_us)?;
-        let first = queue::queue(&self.states, &object).next()?;
+        let (turn_us, head) = queue::turn(&self.states, &object).next.filter(|(_, head)| head.call == call)?;
+        if !queue::ready_us(&self.registry, &self.states, &object, &head).is_ok_and(|ready_us| ready_us <= time_us) {
+            if turn_us <= time_us {
+                self.queues(done).postpone(&object);
+            }
+            return None;
+        }
+        let first = queue::queued(&self.states, &object, &head)?;
         // For the work on the queue, and for the reply.
         done.fuel = done.fuel.saturating_add(SEND_FUEL);
+        let purse = queue::purse(&self.registry, &self.states, &object, &head);
+        let is_misplaced = purse.as_ref().is_some_and(|purse| queue::is_misplaced(&head, purse));
+        done.tab = purse.map(|purse| Tab::new(purse, 0, &self.states, time_us));
+        if is_misplaced {
+            self.queues(done).refile(&object, first);
+            return None;
+        }
         let closed =
             self.instance(&object).filter(|found| found.upgrade.as_ref().is_some_and(|upgrade| !upgrade.is_open()));
         if closed.as_ref().is_some_and(|closed| !closed.is_removed()) {
@@ -86,11 +102,11 @@ impl LiveObjects {
         Some(match (first.source, closed) {
             (Source::Schedule { .. }, Some(_)) => return None,
             (Source::Message(message), Some(_)) => unread(message, unknown_object()),
-            (Source::Message(message), None) => self.receive(message, context),
+            (Source::Message(message), None) => self.receive(message, context, done),
             (Source::Reply(number), _) => self.run_reply(number, context, done)?,
             (Source::Schedule { method, arguments, failures, .. }, None) => {
-                let own = Call::new(Context { caller: object, ..context }, &self.states, MAX_FUEL);
-                let mut called = self.call(own, method, &arguments);
+                let own = Call::new(Context { caller: object, behalf: head.behalf, ..context }, &self.states, MAX_FUEL);
+                let mut called = self.paid_for(self.call(own, method, &arguments), done);
                 called.notes.due = Some(DueCall { credit: None, method, arguments });
                 let mut queues = self.queues(done);
                 match called.outcome.as_ref().err().cloned() {

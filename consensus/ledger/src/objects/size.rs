@@ -8,7 +8,7 @@
 //! | key | value |
 //! | --- | --- |
 //! | `b`, holder | [`Usage`] |
-//! | `p`, program | the number of objects that run it or are being upgraded to it |
+//! | `p`, program | [`Users`] |
 //! | `u` | the units of all quotas together |
 //! | `u`, holder | [`Quota`] |
 
@@ -24,7 +24,7 @@ pub(super) const FREE_BYTES: u64 = 256 << 20;
 /// Most bytes of each built-in object on a network with prices. Nobody pays for them.
 const BUILT_IN_BYTES: u64 = 256 * UNIT_BYTES;
 
-/// What an object costs before it stores anything: its instance at its longest, its counters, its turn, its last failure and its quota. These rows
+/// What an object costs before it stores anything: its instance at its longest, its counters, its turn, its last failure, its gas and its quota. These rows
 /// change without a call that could fail, so they are paid for in advance.
 pub const OBJECT_BYTES: u64 = 13 << 10;
 
@@ -54,6 +54,23 @@ pub struct Quota {
     pub deposit: Amount,
 }
 
+/// The objects that run a program or are being upgraded to it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(super) struct Users {
+    /// Those that rely on its publisher's quota.
+    pub(super) covered: u64,
+    /// Those that pay for it from their own.
+    pub(super) paying: u64,
+}
+
+impl Users {
+    /// Adds or subtracts an object that pays so many bytes for the program.
+    pub(super) fn count(&mut self, program_bytes: u64, step: i64) {
+        let count = if program_bytes == 0 { &mut self.covered } else { &mut self.paying };
+        *count = count.saturating_add_signed(step);
+    }
+}
+
 /// What the rows of a holder cost, in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Usage {
@@ -63,7 +80,7 @@ pub struct Usage {
     pub reserved: u64,
     /// An object's pending messages, with the room for their replies.
     pub messages: u64,
-    /// An object itself and its scheduled calls; a key's parts and programs.
+    /// An object itself, its scheduled calls, its members, and its program unless that is covered; a key's parts and programs.
     pub other: u64,
 }
 

@@ -2,9 +2,10 @@
 //!
 //! | key | value |
 //! | --- | --- |
+//! | object, `0`, member | the members that the object pays for (`gas.rs`) |
 //! | object, `1`, key | the state from before an upgrade (`upgrade.rs`) |
 //! | object, a key that begins with `2` or more | the program's own data |
-//! | the address of zeros, … | balances and queues of all objects (`queue.rs`), quotas (`size.rs`), lanes (`lanes.rs`) |
+//! | the address of zeros, … | balances and queues of all objects (`queue.rs`), quotas (`size.rs`), gas (`gas.rs`), lanes (`lanes.rs`) |
 
 use super::map::{Map, Row};
 pub use smt_types::proof::MAX_VALUE_BYTES;
@@ -19,6 +20,9 @@ pub const MAX_KEY_BYTES: usize = 256;
 
 /// Keys of programs begin with this byte or a higher one. The ledger has the others.
 pub(crate) const FIRST_KEY_BYTE: u8 = 2;
+
+/// The prefix of the keys of an object's members.
+pub(super) const MEMBERS: &[u8] = &[0];
 
 /// The prefix of the keys under which an upgrade saves the old state.
 pub(crate) const SAVED: &[u8] = &[1];

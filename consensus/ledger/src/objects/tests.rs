@@ -6,6 +6,7 @@ mod budget;
 mod crypto;
 mod engine;
 mod fuel;
+mod gas;
 mod lanes;
 mod life;
 #[cfg(target_os = "linux")]
@@ -28,8 +29,8 @@ use smt_types::crypto::SecretKey;
 use smt_types::log::{Entry, EntryHeader, Item, SignedEntryHeader, ordinal};
 use smt_types::operation::{CALL_US, Cause, Failure, Outcome};
 use smt_types::{
-    Address, Bounded, DenseTime, Digest, Epoch, Lamport, NetworkId, Operation, ReplicaIndex, Rules, Seq, ShardAddress,
-    SignedOperation,
+    Address, Bounded, DenseTime, Digest, Epoch, Lamport, NetworkId, Operation, Payer, ReplicaIndex, Rules, Seq,
+    ShardAddress, SignedOperation,
 };
 
 fn cbor(value: &impl Serialize) -> Vec<u8> {
@@ -55,6 +56,9 @@ struct World {
     live: LiveObjects,
     entries: Vec<Entry>,
     fuel: u64,
+    payer: Payer,
+    /// The money that the registry has got for the gas of tests that are about something else. `None` if a test buys its own.
+    endowed: Option<u64>,
 }
 
 const ANN: u8 = 1;
@@ -63,7 +67,7 @@ const BOB: u8 = 2;
 impl World {
     fn new(rules: Rules) -> World {
         let live = LiveObjects::new(ShardAddress::ROOT, smt_types::Limits::DEVELOPMENT, rules, States::new(), 0);
-        World { rules, live, entries: Vec::new(), fuel: u64::MAX }
+        World { rules, live, entries: Vec::new(), fuel: u64::MAX, payer: Payer::Object, endowed: Some(0) }
     }
 
     /// An entry with these operations, and the next steps of the upgrades that are going on.
@@ -98,14 +102,43 @@ impl World {
             LiveObjects::new(ShardAddress::ROOT, self.live.limits, self.rules, self.live.states.clone(), self.live.ran);
         let (ran, again) = (self.live.run(&entry), other.run(&entry));
         assert!(ran.ran == again.ran && self.live.states == other.states, "a restart makes a difference");
+        self.endow();
         ran.ran
+    }
+
+    /// Gives Ann, Bob and all objects more gas and higher rates than any test can use up.
+    fn endow(&mut self) {
+        let (Some(prices), Some(endowed)) = (self.live.limits.prices, &mut self.endowed) else { return };
+        let objects = self
+            .live
+            .instances()
+            .filter(|(_, instance)| !instance.is_removed())
+            .map(|(object, _)| self.live.sponsor(&object));
+        for holder in objects.chain([ANN, BOB].map(quotas::key)).collect::<Vec<_>>() {
+            if self.live.gas(&holder).balance > 0 {
+                continue;
+            }
+            let plenty = Gas {
+                balance: 1 << 50,
+                rates: smt_types::gas::Rates { member: 1 << 40, guests: 1 << 40 },
+                ..Gas::default()
+            };
+            self.live.apply([(super::gas::gas_key(&holder), size::row(&plenty))].into());
+            let (price, registry, mut done) =
+                (prices.price_of_gas(plenty.balance).unwrap(), self.live.registry, live::Done::default());
+            self.live.queues(&mut done).count(&registry, |counters| counters.receive(price));
+            self.live.queues(&mut done).keep_turn(&holder);
+            *endowed += price.0;
+        }
     }
 
     fn sign(&self, caller: u8, object: Address, method: u32, arguments: &impl Serialize) -> SignedOperation {
         let key = SecretKey::from_seed([caller; 32]);
         let (lane, seq, expires_us) = (self.live.ran, Seq(0), self.live.time_us() + CALL_US);
         let (network, fuel, arguments) = (NetworkId(7), self.fuel, Bounded::new(cbor(arguments)).unwrap());
-        Operation { network, object, caller: key.public(), lane, seq, expires_us, fuel, method, arguments }.sign(&key)
+        let payer = if object == self.live.registry { Payer::Caller } else { self.payer };
+        Operation { network, object, caller: key.public(), lane, seq, expires_us, fuel, payer, method, arguments }
+            .sign(&key)
     }
 
     fn try_call(&mut self, caller: u8, object: Address, method: u32, arguments: &impl Serialize) -> Outcome {

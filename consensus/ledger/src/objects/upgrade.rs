@@ -11,6 +11,9 @@
 //! space for it from the start, so only `Index` and `Convert` can find the storage full. Indexes come first, so that the program's own
 //! `upgrade` finds them complete.
 //!
+//! The object's gas pays for the steps. If that runs out, the conversion is undone. The steps that only undo and delete go on without gas,
+//! because they cost less than the writes that have been paid for.
+//!
 //! Removing an object also takes many entries, so it runs here as the step `Remove`.
 
 use super::built_in::answer;
@@ -18,14 +21,17 @@ use super::call::{BYTE_FUEL, CALL_FUEL, Call, Context, MAX_FUEL};
 use super::charges::admit;
 use super::deposits::hand_back;
 use super::description::UPGRADE;
+use super::gas::{self, Purse};
 use super::instance::{Instance, Step};
 use super::live::{Done, LiveObjects};
 use super::outbound::SEND_FUEL;
 use super::queue::{counters_key, failing_key, heads};
 use super::records::{instance_key, turn_key, upgrade_key};
 use super::state::{Bytes, Changes, MAX_KEY_BYTES, SAVED};
+use super::tab::Tab;
 use super::tables::FILL_INDEX;
 use ciborium::Value;
+use smt_types::gas::CALL_GAS;
 use smt_types::{Address, Canonical, Digest};
 use std::io::Read;
 
@@ -77,6 +83,14 @@ impl LiveObjects {
     pub(super) fn upgrade(&mut self, context: Context, done: &mut Done) {
         let object = context.object;
         let Some(mut instance) = self.instance(&object).filter(|instance| instance.upgrade.is_some()) else { return };
+        done.tab =
+            self.limits.prices.map(|_| Tab::new(Purse::own(self.sponsor(&object)), 0, &self.states, context.time_us));
+        if done.tab.as_ref().is_some_and(|tab| tab.allowance < CALL_GAS)
+            && instance.upgrade.as_mut().is_some_and(|upgrade| upgrade.undo())
+        {
+            "the object has too little gas. Buy more with `smt-node object fund --gas`, and upgrade it again"
+                .clone_into(&mut instance.error);
+        }
         if instance.is_removed() {
             let cancelled = self.queues(done).cancel_some(&object, CANCEL_MAX);
             done.fuel = done.fuel.saturating_add(cancelled.saturating_mul(SEND_FUEL));
@@ -131,6 +145,11 @@ impl LiveObjects {
                     let mut heirs = instance.creator.into_iter().chain([instance.owner]);
                     let heir = heirs.find(|heir| !heir.is_object() || self.has(heir)).unwrap_or(self.registry);
                     let mut changes = hand_back(&self.states, object, &heir);
+                    changes.extend(gas::hand_back(
+                        &self.states,
+                        object,
+                        Some(&heir).filter(|heir| **heir != self.registry),
+                    ));
                     let rows = [instance_key(&self.registry, object).into(), counters_key(object), failing_key(object)];
                     changes.extend(rows.into_iter().filter(|key| self.states.contains_key(key)).map(|key| (key, None)));
                     (changes, None)
@@ -191,7 +210,7 @@ impl LiveObjects {
             Ok(Some(step)) => upgrade.step = step,
             Ok(None) => {
                 upgrade.step = Step::Clear([new.description.obsolete(&old.description), vec![SAVED.to_vec()]].concat());
-                instance.program = upgrade.program;
+                (instance.program, instance.program_bytes) = (upgrade.program, upgrade.program_bytes);
             }
             Err(error) => {
                 instance.error = error;

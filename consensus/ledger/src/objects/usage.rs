@@ -2,7 +2,7 @@
 
 use super::call::Called;
 use super::size::row_cost;
-use super::state::{Bytes, States};
+use super::state::{Bytes, Changes, States};
 use smt_types::Canonical;
 use smt_types::log::Item;
 use smt_types::operation::{CALL_US, Notes};
@@ -31,6 +31,15 @@ pub(super) fn of_rows(states: &States, changed: &[Bytes], rows: usize) -> u64 {
         cost.saturating_sub(fixed).saturating_add(CHANGE_BYTES)
     };
     changed.into_iter().map(bytes).fold(added.saturating_mul(fixed), u64::saturating_add)
+}
+
+/// About the same for changes that are not entered yet.
+pub(super) fn of_changes(states: &States, changes: &Changes) -> u64 {
+    let bytes = |(key, value): (&Bytes, &Option<Bytes>)| {
+        let cost = row_cost(key.len(), value.as_ref().map_or(0, |value| value.len()));
+        if states.contains_key(key) { cost.saturating_sub(row_cost(0, 0)) } else { cost }
+    };
+    changes.iter().map(bytes).fold(0, u64::saturating_add)
 }
 
 /// The bytes of a call's outcome and notes, and of its payments and messages on their way.

@@ -1,4 +1,4 @@
-//! New keys for a seat, and new rules: one cut announces them, and they hold after the next (protocol.md 10).
+//! New keys for a seat, new rules and new budgets: one cut announces them, and they hold after the next (protocol.md 10).
 
 use super::EpochState;
 use crate::archive;
@@ -24,19 +24,20 @@ impl EpochState {
     // --- approvals ------------------------------------------------------------------------------------------------
 
     /// Whether a reconfiguration can be announced now: none is under way, and this one has not been made.
-    fn applies(&self, id: &Identity, approval: &Reconfiguration) -> bool {
+    fn applies(&self, cx: &Cx<'_>, approval: &Reconfiguration) -> bool {
         if self.announced.is_some() && !planted(Bug::AnnounceTwice) {
             return false;
         }
         match approval {
-            Reconfiguration::Seat(change) => id.succession.after(change, self.current()).is_ok(),
+            Reconfiguration::Seat(change) => cx.id.succession.after(change, self.current()).is_ok(),
             Reconfiguration::Rules(rules) => *rules > self.header.rules,
+            Reconfiguration::Budgets(budgets) => budgets.follow(&cx.ledger.budgets()),
         }
     }
 
     /// What this replica's next report approves, ascending.
-    pub(super) fn approvals(&self, id: &Identity) -> Vec<Reconfiguration> {
-        let open = self.approved.iter().filter(|approval| self.applies(id, approval));
+    pub(super) fn approvals(&self, cx: &Cx<'_>) -> Vec<Reconfiguration> {
+        let open = self.approved.iter().filter(|approval| self.applies(cx, approval));
         let mut approvals: Vec<Reconfiguration> = open.cloned().collect();
         approvals.sort_by_key(Canonical::to_bytes);
         approvals.dedup();
@@ -46,16 +47,17 @@ impl EpochState {
     /// What the cut that joins `reports` announces: the smallest reconfiguration that q of them approve.
     pub(super) fn announcement<'a>(
         &self,
-        id: &Identity,
+        cx: &Cx<'_>,
         reports: impl Iterator<Item = &'a Report> + Clone,
     ) -> Option<Reconfiguration> {
+        let id = cx.id;
         let has_quorum = |approval: &&Reconfiguration| {
             let left_out = approval.left_out(&id.committee);
             let approves = |report: &&Report| Some(report.replica) != left_out && report.approvals.contains(approval);
             reports.clone().filter(approves).count() >= id.committee.quorum()
         };
         let named = reports.clone().flat_map(|report| report.approvals.iter());
-        let passed = named.filter(has_quorum).filter(|approval| self.applies(id, approval));
+        let passed = named.filter(has_quorum).filter(|approval| self.applies(cx, approval));
         passed.min_by_key(|approval| approval.to_bytes()).cloned()
     }
 

@@ -107,8 +107,10 @@ impl Parts {
                 let mut payments = Vec::with_capacity(joined.len());
                 payments.extend(joined.iter().filter_map(|joined| named.joined(joined)));
                 epoch.executing = Some(Owed::new(value.epoch, named.batches, payments, credited, paid, fees));
-                if let Some(Reconfiguration::Rules(rules)) = epoch.announced {
-                    cx.ledger.change_rules(rules);
+                match epoch.announced {
+                    Some(Reconfiguration::Rules(rules)) => cx.ledger.change_rules(rules),
+                    Some(Reconfiguration::Budgets(budgets)) => cx.ledger.change_budgets(budgets),
+                    Some(Reconfiguration::Seat(_)) | None => {}
                 }
                 self.execute(cx);
             }

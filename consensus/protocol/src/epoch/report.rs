@@ -91,7 +91,7 @@ impl Parts {
             dense,
             log,
             doubt,
-            approvals: Bounded::truncated(epoch.approvals(cx.id)),
+            approvals: Bounded::truncated(epoch.approvals(cx)),
             signature: Signature([0; 64]),
         };
         // Contested slots may take half of the room that is left, and sources the rest. A closing cut decides no contested slot.

@@ -123,7 +123,7 @@ impl EpochState {
             lamport: union.lamport,
             dense: union.dense,
             log: self.log_of(log, reports)?,
-            announced: self.announcement(cx.id, reports.iter()),
+            announced: self.announcement(cx, reports.iter()),
         })
     }
 
@@ -249,6 +249,6 @@ impl EpochState {
             && self.log_of(log, &proposal.reports) == Some(value.log)
             && stamp.is_above(causes.join(Stamp::new(union.lamport, union.dense)))
             && cx.clocks.check(cx.now, Limit::Value(causes), stamp).is_some()
-            && value.announced == self.announcement(cx.id, proposal.reports.iter())
+            && value.announced == self.announcement(cx, proposal.reports.iter())
     }
 }

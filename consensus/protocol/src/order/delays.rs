@@ -10,7 +10,8 @@
 //! | the share is busy with its other items | when it has had more turns than a fair sequencer needs to reach the oldest |
 
 use super::log::OPEN_MAX;
-use super::shares::{Charge, Line, QUANTUM_NS, Share, Shares, Work};
+use super::shares::{Charge, Line, QUANTUM_NS, Shares, Work};
+use crate::budget::Share;
 use std::collections::BTreeMap;
 
 /// A shard is busy while it uses more than one part in so many of its budget. A slow machine may not manage all of it.
@@ -134,7 +135,7 @@ mod tests {
     use super::*;
     use smt_types::Address;
 
-    const VICTIM: Line = (Share::Quota(Address([0; 32])), Work::Operations);
+    const VICTIM: Line = (Share::Members(Address([0; 32])), Work::Operations);
 
     /// The victim waits from time 0 on, while each 20 ms an entry serves `served` for `time_ns`. Returns when the sequencer's excuse ends.
     fn blamed_from(time_ns: u64, served: impl Fn(u64) -> Line) -> u64 {
@@ -148,7 +149,7 @@ mod tests {
 
     #[test]
     fn load_excuses_a_sequencer_but_not_for_ever() {
-        let fresh = |now: u64| (Share::Quota(Address([(now / 20_000 % 255) as u8 + 1; 32])), Work::Operations);
+        let fresh = |now: u64| (Share::Members(Address([(now / 20_000 % 255) as u8 + 1; 32])), Work::Operations);
         assert_eq!(blamed_from(100_000, fresh), 0, "a shard that is nearly idle has no excuse");
         assert_eq!(blamed_from(20_000_000, fresh), 1_220_000, "ten shares may have 120 ms each");
         assert_eq!(blamed_from(20_000_000, |_| VICTIM), 740_000, "other callers of its object");

@@ -1,9 +1,8 @@
 //! Clients' operations: admitted, sent to all members, answered when they have been run here.
 
 use super::Order;
-use super::load::{entry_time, share_of};
+use super::load::{agreed_us, entry_time, is_paid};
 use super::pool::{Claim, Waiting};
-use super::shares::Share;
 use crate::archive;
 use crate::context::{Cx, Timer};
 use crate::effect::{Done, Effect, Ignored, Token, Unordered};
@@ -78,11 +77,12 @@ impl Order {
             None if seq.0.saturating_sub(next.0) > AHEAD_MAX => {
                 Err(Unordered::SeqTooHigh { got: seq, next, ahead: AHEAD_MAX })
             }
-            None if !cx.ledger.has_quota(operation) => Err(Unordered::NoQuota),
             None if !self.pool.has_room(&claim(cx, me, operation), &key, seq, Some(state)) => {
                 Err(Unordered::Overloaded { held: self.pool.len() })
             }
-            None => Ok(Ok(state)),
+            None => {
+                cx.ledger.unpaid(&key, agreed_us(cx)).map_or(Ok(Ok(state)), |unpaid| Err(Unordered::Unpaid(unpaid)))
+            }
         }
     }
 
@@ -130,6 +130,7 @@ impl Order {
             seq: Seq(cx.now),
             expires_us: 0,
             fuel: 0,
+            payer: smt_types::Payer::Object,
             method: 0,
             arguments: Bounded::default(),
         };
@@ -200,6 +201,7 @@ impl Order {
             tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Err(Unordered::Expired))));
         }
         let is_new = self.pool.get_mut(&key, operation.seq).is_none()
+            && (state.is_none() || cx.ledger.unpaid(&key, agreed_us(cx)).is_none())
             && self.pool.has_room(&claim(cx, from.replica, operation), &key, operation.seq, state);
         if is_new {
             self.keep(cx, from.replica, signed, state);
@@ -228,6 +230,15 @@ impl Order {
             let is_overdue = (1..=time_us).contains(&signed.operation.expires_us);
             let why = if is_overdue { Unordered::Overdue } else { Unordered::Expired };
             tokens.into_iter().for_each(|token| cx.out(Effect::Done(token, Err(why.clone()))));
+        }
+        // Such an operation may be in an entry already, so its client has to ask again.
+        let (unpaid, has_resumed) = self.pool.unpaid(|lane, share| is_paid(cx, lane, share));
+        unpaid
+            .into_iter()
+            .flat_map(|waiting| waiting.tokens)
+            .for_each(|token| cx.out(Effect::Done(token, Err(Unordered::Expired))));
+        if has_resumed {
+            self.flush_soon(cx);
         }
         let (me, sequencer) = (cx.me().replica, self.log.cut().sequencer);
         let (own, others) = self.pool.again(cx.now, cx.round_trip(), me);
@@ -261,9 +272,9 @@ fn why_not(cx: &Cx<'_>, operation: &Operation, state: Option<LaneState>, time_us
 }
 
 fn claim(cx: &Cx<'_>, from: ReplicaIndex, operation: &Operation) -> Claim {
-    let share = share_of(cx, operation);
+    let share = cx.ledger.share(&operation.lane_id());
     // A member signs few confirmations, and each serves many clients.
-    let weight = if let Share::Quota(holder) = &share { cx.ledger.units(holder) } else { u32::MAX };
+    let weight = share.holder().map_or(u32::MAX, |holder| cx.ledger.units(holder));
     Claim { from, members: cx.id.committee.size(), share, weight }
 }
 

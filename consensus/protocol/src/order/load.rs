@@ -2,10 +2,10 @@
 
 use super::Order;
 use super::delays::Ready;
-use super::shares::{Charge, Line, Share, Work};
-use crate::budget::{UNCUT_BYTES_MAX, Used};
+use super::shares::{Charge, Line, Work};
+use crate::budget::{Share, UNCUT_BYTES_MAX, Used};
 use crate::context::Cx;
-use smt_types::Operation;
+use smt_types::LaneId;
 use smt_types::log::{Entry, Item, UPGRADE_STEP};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,10 +18,11 @@ pub(super) const HEADROOM_NS: u64 = 500_000_000;
 impl Order {
     /// An entry has run, and its items have used this.
     pub(super) fn charge(&mut self, cx: &Cx<'_>, entry: &Entry, used: &[Used]) {
-        let charge = |(item, used): (&Item, &Used)| {
-            let line = line_of(cx, item);
-            let has_run = used.has_run || line.0 == Share::Confirmations;
-            Charge { line, time_ns: used.cost.time_ns(&cx.id.network.limits), has_run }
+        let budgets = cx.ledger.budgets();
+        let charge = |(item, &Used { share, cost, has_run, .. }): (&Item, &Used)| Charge {
+            line: (share, work_of(item)),
+            time_ns: cost.time_ns(&budgets),
+            has_run: has_run || share == Share::Confirmations,
         };
         let charges: Vec<Charge> = entry.items.iter().zip(used).map(charge).collect();
         let lines = self.see(cx).into_keys().chain(charges.iter().map(|charge| charge.line));
@@ -56,7 +57,7 @@ pub(super) fn entry_time(cx: &Cx<'_>) -> u64 {
 }
 
 /// The time of the newest cut or entry. Members judge by this, because one whose own clock is ahead must not depose sequencers.
-fn agreed_us(cx: &Cx<'_>) -> u64 {
+pub(super) fn agreed_us(cx: &Cx<'_>) -> u64 {
     cx.clocks.cut_us().max(cx.ledger.budget().time_us)
 }
 
@@ -65,20 +66,20 @@ pub(super) fn needs_cut(cx: &Cx<'_>) -> bool {
     cx.ledger.uncut_bytes() >= UNCUT_BYTES_MAX
 }
 
-/// The share that an operation belongs to.
-pub(super) fn share_of(cx: &Cx<'_>, operation: &Operation) -> Share {
-    if operation.object == smt_types::Address::default() {
-        Share::Confirmations
-    } else {
-        Share::Quota(cx.ledger.holder(operation))
+/// The share that an item belongs to now, and its kind.
+pub(super) fn line_of(cx: &Cx<'_>, item: &Item) -> Line {
+    (Share::of(item, cx.id.network.limits.prices.is_some(), |lane| cx.ledger.share(lane)), work_of(item))
+}
+
+fn work_of(item: &Item) -> Work {
+    match item {
+        Item::Operation(_) => Work::Operations,
+        Item::Due { call: UPGRADE_STEP, .. } => Work::Upgrade,
+        Item::Deliver { .. } | Item::Due { .. } => Work::Queue,
     }
 }
 
-pub(super) fn line_of(cx: &Cx<'_>, item: &Item) -> Line {
-    match *item {
-        Item::Operation(ref signed) => (share_of(cx, &signed.operation), Work::Operations),
-        Item::Deliver { .. } => (Share::Deliveries, Work::Queue),
-        Item::Due { object, call: UPGRADE_STEP } => (Share::Quota(object), Work::Upgrade),
-        Item::Due { object, .. } => (Share::Quota(object), Work::Queue),
-    }
+/// Whether a lane may go on waiting in `share`: that is still its share, and its payer can cover an operation.
+pub(super) fn is_paid(cx: &Cx<'_>, lane: &LaneId, share: Share) -> bool {
+    cx.ledger.share(lane) == share && cx.ledger.unpaid(lane, agreed_us(cx)).is_none()
 }

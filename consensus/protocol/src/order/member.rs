@@ -219,7 +219,7 @@ impl Order {
     /// only votes can stop a lying sequencer from filling the disks (rule overdraft).
     fn overdraws(&self, cx: &Cx<'_>, position: u64) -> bool {
         let entries = self.entries.range(cx.ledger.ran().saturating_add(1)..).take_while(|(at, _)| **at <= position);
-        cx.ledger.budget().is_overdrawn_by(entries.map(|(_, entry)| &**entry), &cx.id.network.limits)
+        cx.ledger.budget().is_overdrawn_by(entries.map(|(_, entry)| &**entry), &cx.ledger.budgets())
     }
 
     /// Stores the newest quorum of prepare votes. Every vote that rests on it does so, since liars need not repeat theirs after a restart.

@@ -1,13 +1,15 @@
 //! Operations that wait to be run. Every member keeps them: the next sequencer has them already.
 //!
 //! Members suspect a sequencer that lets operations wait. So an operation counts as waiting only if the sequencer can surely run it: it is
-//! the next of its lane, its object is open, and it is timely by any honest clock ([`Lane::is_waiting`]).
+//! the next of its lane, its object is open, and it is timely by any honest clock ([`Lane::is_waiting`]). Operations that nobody
+//! can pay for are taken out long before that matters ([`Pool::unpaid`]).
 //!
 //! Each member may fill an equal portion of the pool. When its portion is full, the share that holds most of it for its weight has to give up
 //! its newest operation. So no flood crowds out the operations of a share that holds less.
 
 use super::delays::Ready;
-use super::shares::{Line, Share, Work};
+use super::shares::{Line, Work};
+use crate::budget::Share;
 use crate::effect::Token;
 use crate::planted::{Bug, planted};
 use crate::ports::LaneState;
@@ -78,6 +80,8 @@ struct Lane {
     ready_since: Option<u64>,
     /// Its place in its share's line.
     place: Option<u64>,
+    /// Whether the sequencer has taken it out of that line, because it was not paid for.
+    is_set_aside: bool,
 }
 
 impl Lane {
@@ -237,6 +241,8 @@ impl Pool {
     ) -> Vec<Waiting> {
         let Claim { from, share, weight, .. } = *claim;
         let (displaced, taken) = (self.make_room(claim), slots(&signed));
+        // A lane whose share has changed stays in the old one until the next sweep takes it out.
+        let share = self.lanes.get(&signed.operation.lane_id()).map_or(share, |lane| lane.share);
         let operation = &signed.operation;
         let (key, seq, id, number) = (operation.lane_id(), operation.seq, operation.id(), self.arrived);
         if state.is_some() {
@@ -250,7 +256,15 @@ impl Pool {
             holding.operations.insert(number, (key, seq));
         });
         (self.count, self.arrived) = (self.count.saturating_add(1), number.saturating_add(1));
-        let new = Lane { state, share, operations: BTreeMap::new(), resume: None, ready_since: None, place: None };
+        let new = Lane {
+            state,
+            share,
+            operations: BTreeMap::new(),
+            resume: None,
+            ready_since: None,
+            place: None,
+            is_set_aside: false,
+        };
         let lane = self.lanes.entry(key).or_insert(new);
         let becomes_ready = lane.ready_since.is_none() && state.is_none_or(|state| state.is_open && state.next == seq);
         let waiting = Waiting {
@@ -477,6 +491,42 @@ impl Pool {
         false
     }
 
+    /// The same for an operation that is paid for. Other lanes are set aside until the next sweep.
+    pub(crate) fn has_paid(
+        &mut self,
+        share: &Share,
+        times: (u64, u64),
+        state: impl Fn(&LaneId) -> Option<LaneState>,
+        is_paid: impl Fn(&LaneId) -> bool,
+    ) -> bool {
+        while self.has_ready(share, times, &state)
+            && let Some(key) = self.first_lane(share)
+            && let Some(lane) = self.lanes.get_mut(&key)
+        {
+            if lane.state.is_none() || is_paid(&key) {
+                return true;
+            }
+            lane.is_set_aside = true;
+            self.leave_line(&key);
+        }
+        false
+    }
+
+    /// Takes out the operations of the lanes that are not paid for in their shares. Also returns whether a lane that was set aside can go on.
+    pub(crate) fn unpaid(&mut self, is_paid: impl Fn(&LaneId, Share) -> bool) -> (Vec<Waiting>, bool) {
+        let (mut unpaid, mut resumed) = (Vec::new(), Vec::new());
+        for (key, lane) in self.lanes.iter_mut().filter(|(_, lane)| lane.state.is_some()) {
+            if !is_paid(key, lane.share) {
+                let unlisted = lane.operations.iter().filter(|(_, waiting)| !waiting.is_listed);
+                unpaid.extend(unlisted.map(|(seq, _)| (*key, *seq)));
+            } else if std::mem::take(&mut lane.is_set_aside) {
+                resumed.push(*key);
+            }
+        }
+        resumed.iter().for_each(|key| self.line_up(*key));
+        (self.take_out(unpaid), !resumed.is_empty())
+    }
+
     /// Lists the operation that [`Pool::has_ready`] has just found. Its lane goes to the end of the line.
     pub(crate) fn take(&mut self, share: &Share) -> Option<SignedOperation> {
         let key = self.first_lane(share)?;
@@ -490,12 +540,16 @@ impl Pool {
 
     /// The shares with operations that could be run. `time_us`: the shard's time here.
     pub(super) fn ready(&self, time_us: u64) -> impl Iterator<Item = (Line, Ready)> {
-        let is_waiting = move |key: &LaneId| self.lanes.get(key).is_some_and(|lane| lane.is_waiting(time_us));
         self.ready.iter().filter_map(move |(share, lanes)| {
-            let (since, _) = lanes.iter().find(|(_, key)| is_waiting(key))?;
+            let (since, _) = self.oldest(lanes, time_us)?;
             let lanes = u64::try_from(lanes.len()).unwrap_or(u64::MAX);
-            Some(((*share, Work::Operations), Ready { since: *since, lanes }))
+            Some(((*share, Work::Operations), Ready { since, lanes }))
         })
+    }
+
+    /// The one of a share's ready lanes by which the sequencer is judged.
+    fn oldest(&self, lanes: &BTreeSet<(u64, LaneId)>, time_us: u64) -> Option<(u64, LaneId)> {
+        lanes.iter().copied().find(|(_, key)| self.lanes.get(key).is_some_and(|lane| lane.is_waiting(time_us)))
     }
 
     /// Since when the oldest operation has waited that could be run. `time_us`: the shard's time here.
@@ -503,7 +557,7 @@ impl Pool {
         self.ready(time_us).map(|(_, ready)| ready.since).min()
     }
 
-    /// Whether it is time for a sweep: [`Pool::expired`] and [`Pool::again`], which read every operation.
+    /// Whether it is time for a sweep: [`Pool::expired`], [`Pool::unpaid`] and [`Pool::again`], which read every operation.
     /// The first call from `urgent_at` on starts one even during the pause.
     pub(crate) fn start_sweep(&mut self, now: u64, urgent_at: Option<u64>) -> bool {
         let is_due = now >= self.sweep_at || urgent_at.is_some_and(|at| self.swept_at < at && at <= now);
@@ -548,20 +602,32 @@ impl Pool {
         (own, others)
     }
 
-    /// Takes out what has waited for too long, and what has expired by the shard's time.
+    /// Takes out what has waited for too long, and what has expired by the shard's time. The oldest operation of each share stays until it
+    /// expires, because under load it can take longer than [`KEEP_US`] to show that the sequencer leaves it out.
     pub(crate) fn expired(&mut self, now: u64, time_us: u64) -> Vec<Waiting> {
+        let oldest: BTreeSet<LaneId> =
+            self.ready.values().filter_map(|lanes| Some(self.oldest(lanes, time_us)?.1)).collect();
         let mut old = Vec::new();
         for (key, lane) in &self.lanes {
+            let kept = lane.state.filter(|_| oldest.contains(key)).map(|state| state.next);
             let has_expired =
                 |waiting: &Waiting| lane.state.is_some() && waiting.signed.operation.expires_us <= time_us;
-            let is_old = |waiting: &Waiting| now >= waiting.since.saturating_add(KEEP_US) || has_expired(waiting);
+            let is_stale = |waiting: &Waiting| {
+                now >= waiting.since.saturating_add(KEEP_US) && Some(waiting.signed.operation.seq) != kept
+            };
+            let is_old = |waiting: &Waiting| is_stale(waiting) || has_expired(waiting);
             old.extend(lane.operations.iter().filter(|(_, waiting)| is_old(waiting)).map(|(seq, _)| (*key, *seq)));
         }
+        self.take_out(old)
+    }
+
+    /// Removes operations that have not run.
+    fn take_out(&mut self, operations: Vec<(LaneId, Seq)>) -> Vec<Waiting> {
         let remove = |(key, seq)| {
             self.stall(&key, seq);
             self.remove(&key, seq)
         };
-        old.into_iter().filter_map(remove).collect()
+        operations.into_iter().filter_map(remove).collect()
     }
 
     /// The operation at `seq` cannot run now. Nor can those behind it, so the sequencer is not to blame for their wait.

@@ -4,10 +4,10 @@
 //! when it has run, so the sequencer plans with each share's estimate, also for the entries that are still on their way.
 
 use super::Order;
-use super::load::{HEADROOM_NS, TASKS_MAX, entry_time, line_of};
+use super::load::{HEADROOM_NS, TASKS_MAX, entry_time, is_paid, line_of};
 use super::pool::load;
-use super::shares::{Line, QUANTUM_NS, Share, Work};
-use crate::budget::{Cost, ENTRY_FUEL};
+use super::shares::{Line, QUANTUM_NS, Work};
+use crate::budget::{Cost, ENTRY_FUEL, Share};
 use crate::context::{Cx, Timer};
 use smt_types::log::{Item, MAX_ENTRY_ITEMS};
 use std::cmp::Reverse;
@@ -79,10 +79,10 @@ impl Order {
     }
 
     fn fill(&mut self, cx: &Cx<'_>) -> Vec<Item> {
-        let (limits, time_us) = (&cx.id.network.limits, entry_time(cx));
+        let (budgets, time_us) = (cx.ledger.budgets(), entry_time(cx));
         let (listed, lines) = self.listed(cx);
         let mut listed_ns = listed.values().copied().fold(0, u64::saturating_add);
-        let full_ns = listed_ns.saturating_add(Cost { fuel: ENTRY_FUEL, bytes: 0 }.time_ns(limits)).min(LISTED_NS);
+        let full_ns = listed_ns.saturating_add(Cost { fuel: ENTRY_FUEL, bytes: 0 }.time_ns(&budgets)).min(LISTED_NS);
         let level_ns = cx.ledger.budget().at(time_us).level_ns();
         // The ledger names the same tasks until their entry has run.
         let due = cx.ledger.tasks(time_us, TASKS_MAX).into_iter();
@@ -96,7 +96,12 @@ impl Order {
                 break;
             }
             let has_item = |work: &Work| match work {
-                Work::Operations => self.pool.has_ready(&share, (cx.now, time_us), |lane| cx.ledger.lane(lane)),
+                Work::Operations => self.pool.has_paid(
+                    &share,
+                    (cx.now, time_us),
+                    |lane| cx.ledger.lane(lane),
+                    |lane| is_paid(cx, lane, share),
+                ),
                 Work::Queue | Work::Upgrade => tasks.contains_key(&(share, *work)),
             };
             let Some(work) = last.following().into_iter().find(has_item) else { continue };
@@ -138,7 +143,7 @@ impl Order {
         }
         let turn = |(share, items): (Share, usize)| Turn {
             rank: self.shares.rank(&share).saturating_add(listed.get(&share).copied().unwrap_or(0)),
-            demand: if let Share::Quota(holder) = &share { load(items, cx.ledger.units(holder)) } else { 0 },
+            demand: share.holder().map_or(0, |holder| load(items, cx.ledger.units(holder))),
             share,
             last: self.shares.known(&share).map_or(Work::Upgrade, |known| known.last),
         };
@@ -158,11 +163,11 @@ impl Order {
     }
 
     fn estimate_ns(&self, cx: &Cx<'_>, share: &Share) -> u64 {
-        self.shares.estimate_ns(share, UNKNOWN.time_ns(&cx.id.network.limits))
+        self.shares.estimate_ns(share, UNKNOWN.time_ns(&cx.ledger.budgets()))
     }
 
     fn expected_ns(&self, cx: &Cx<'_>, share: &Share, item: &Item) -> u64 {
-        self.estimate_ns(cx, share).max(Cost::of_listing(item).time_ns(&cx.id.network.limits))
+        self.estimate_ns(cx, share).max(Cost::of_listing(item).time_ns(&cx.ledger.budgets()))
     }
 
     /// Wakes the sequencer when the buckets may have filled, or for the next task. What it could list now waits for votes, for the executor or for

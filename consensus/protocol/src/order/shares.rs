@@ -10,11 +10,11 @@
 //!   that use what they can get are deep in debt, and no further.
 //! - A share's rank includes what its next item will probably cost. So among shares without debt the cheapest goes first.
 //!
-//! A rank trusts a share's past, and strangers can make ever new objects that are cheap at first. So a share that has waited for many such
+//! A rank trusts a share's past, and whoever has money can bring ever new payers that are cheap at first. So a share that has waited for many such
 //! surprises becomes *overdue*, and each further surprise *promotes* one overdue share to just before the rank that was abused. Shares
 //! with a better rank are not held up by that, unless they surprise too.
 
-use crate::budget::scale;
+use crate::budget::{Share, scale};
 use smt_types::Address;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,17 +32,6 @@ const OVERDUE_NS: u64 = 500_000_000;
 
 /// Shares whose estimates are remembered at least.
 const KNOWN_MAX: usize = 16_384;
-
-/// Whose items these are.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Share {
-    /// They weigh as much as all quotas together.
-    Deliveries,
-    /// The empty operations of confirmed reads. They weigh a quarter of that.
-    Confirmations,
-    /// An object, or a key that calls the registry. It weighs as much as it has units.
-    Quota(Address),
-}
 
 /// The kinds of items. Within a share they take turns.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -238,7 +227,7 @@ impl Shares {
 }
 
 fn weights(shares: &BTreeSet<Share>, units: impl Fn(&Address) -> u32) -> BTreeMap<Share, u64> {
-    let units = |share: &Share| if let Share::Quota(holder) = share { u64::from(units(holder)) } else { 0 };
+    let units = |share: &Share| share.holder().map_or(0, |holder| u64::from(units(holder)));
     let mut weights: BTreeMap<Share, u64> = shares.iter().map(|share| (*share, units(share))).collect();
     let quotas = weights.values().copied().fold(0, u64::saturating_add);
     for (share, weight) in [(Share::Deliveries, quotas), (Share::Confirmations, quotas / 4)] {
@@ -257,7 +246,7 @@ mod tests {
     fn quota(units: u8, number: u8) -> Share {
         let mut address = [number; 32];
         address[0] = units;
-        Share::Quota(Address(address))
+        Share::Members(Address(address))
     }
 
     /// Serves the first of these shares, whose items cost so much. Returns its index.

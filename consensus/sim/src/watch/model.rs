@@ -5,8 +5,10 @@
 
 use crate::hold;
 use crate::shape::Shape;
+use crate::watch::gas::COVERED;
 use crate::watch::objects::Objects;
 use crate::watch::{Broken, Check, KnownBatch, Watch};
+use smt_ledger::objects::registry_of;
 use smt_types::credit::Credit;
 use smt_types::message::NodeId;
 use smt_types::report::{BatchBits, Report, SourceCount};
@@ -125,6 +127,17 @@ impl Model {
         self.accounts.entry(payer).or_default().balance -= self.fee;
         self.accounts.entry(*collector).or_default().balance += self.fee;
         *self.fees.entry(payer).or_default() += self.fee;
+    }
+
+    /// Moves the price of spent gas from the registry of a shard to its fee account.
+    fn collect(&mut self, shard: ShardAddress, price: i128) -> Check {
+        if price > 0 {
+            self.accounts.entry(self.fee_accounts[shard.index() as usize]).or_default().balance += price;
+            let registry = self.accounts.entry(registry_of(shard)).or_default();
+            registry.balance -= price;
+            hold!(COVERED, registry.balance >= 0, "the registry of {shard} lacks {} for spent gas", -registry.balance);
+        }
+        Ok(())
     }
 
     /// Moves money to a payee of the same shard, or into an outbox.
@@ -265,7 +278,8 @@ impl Watch {
 
     pub(super) fn execute(&mut self, value: &CutValue) -> Check {
         let payments = self.joining(value.shard, &value.bits)?;
-        self.model.execute(value, &payments)
+        self.model.execute(value, &payments)?;
+        self.model.collect(value.shard, self.gas.cut(value)? as i128)
     }
 
     /// Invariant 14: every union of two honest reports is a non-negative, gapless set.

@@ -37,6 +37,8 @@ pub struct Seats {
     unreceipted: BTreeMap<PaymentId, Vec<(Digest, u16)>>,
     /// Changes of rules that have taken effect.
     pub upgrades: u64,
+    /// Changes of budgets that have taken effect.
+    pub resized: u64,
     /// The first cut that has made a change.
     pub changed_with: Option<Epoch>,
     /// A cut that has made a change was decided in a later view than the first.
@@ -113,6 +115,9 @@ impl Watch {
         if let Some(Reconfiguration::Seat(_)) = value.announced {
             self.seats.ends.entry(committee).or_insert(Epoch(value.epoch.0 + 1));
         }
+        if let Some(Reconfiguration::Budgets(budgets)) = value.announced {
+            self.budgets.announces(value.shard, budgets)?;
+        }
         let before = self.seats.newest.remove(&value.shard).and_then(|(before, _)| before.value.announced);
         self.seats.newest.insert(value.shard, (decision.clone(), before));
         Ok(())
@@ -130,10 +135,11 @@ impl Watch {
             self.seats.changed_with.get_or_insert(epoch);
             self.seats.has_changed_views |= decision.commits.view.0 > 0;
         }
+        self.seats.resized += u64::from(matches!(announced, Some(Reconfiguration::Budgets(_))));
         let (closes, rules) = match announced {
             Some(Reconfiguration::Seat(_)) => (true, before.rules),
             Some(Reconfiguration::Rules(rules)) => (false, rules),
-            None => (false, before.rules),
+            Some(Reconfiguration::Budgets(_)) | None => (false, before.rules),
         };
         let follows = header.committee == before.next && header.is_closing() == closes && header.rules == rules;
         hold!(NAMES, follows, "header {epoch} of {shard} has other committees or rules than {announced:?} gives");

@@ -28,7 +28,7 @@ impl World {
             return Ok(());
         }
         let floor = self.heard.get(&self.callers[caller].shard).copied().unwrap_or(0);
-        let new = self.callers[caller].draw(&self.traders, &self.shape, self.now, &mut self.calling);
+        let new = self.callers[caller].draw(&self.traders, &self.clubs, &self.shape, self.now, &mut self.calling);
         let new = new.filter(|_| self.may_call(&self.callers[caller]));
         let sent = self.callers[caller].call(new.filter(|_| !self.calm), floor, &self.shape, &mut self.calling);
         for (gateway, seq) in sent {
@@ -49,25 +49,16 @@ impl World {
         Ok(())
     }
 
-    /// On a network with prices, the last owner of each shard buys storage for the key that publishes there. It is that owner's first payment.
-    pub(super) fn sponsor_publishers(&mut self) {
-        let publishers = self.callers.iter().filter(|caller| caller.object == registry_of(caller.shard));
-        for publisher in publishers.filter(|_| self.faults.prices) {
-            let sponsor = self.clients.iter_mut().rfind(|client| client.owner.shard == publisher.shard).unwrap();
-            sponsor.sponsor(&publisher.address(), &mut self.watch);
-        }
-    }
-
-    /// A publisher waits for that storage.
+    /// A publisher waits for its storage.
     fn may_call(&self, caller: &Caller) -> bool {
         let own = self.ledgers().filter(|ledger| ledger.shard() == caller.shard);
-        let upload = smt_ledger::objects::RegistryMethod::Upload as u32;
         caller.object != registry_of(caller.shard)
-            || own.map(ShardLedger::live_objects).any(|live| live.may_call_registry(&caller.address(), upload, &[]))
+            || own.map(ShardLedger::live_objects).any(|live| live.capacity(&caller.address()) > 0)
     }
 
     pub(super) fn operate(&mut self, node: usize, call: Call, signed: SignedOperation) -> Result<(), Broken> {
         self.tokens.push(call);
+        self.pass_on_unpaid(node, &signed);
         match self.nodes[node].machine.gate.operations(vec![signed]).remove(0) {
             Ok(operation) => self.step(node, Input::Operate(self.tokens.len() as u64, operation)),
             Err(error) => Err(("an honest message is accepted", format!("an operation: {error}"))),
@@ -84,11 +75,11 @@ impl World {
         let (id, ran) = (host.id, host.replica.as_ref().map_or(u64::MAX, |replica| replica.ledger().ran()));
         match self.tokens[token as usize - 1] {
             Call::Operation(caller, seq) => {
-                if let Some(new) = self.callers[caller].hear(seq, answer) {
-                    self.traders.push(new.object);
-                    self.clients.iter_mut().for_each(|client| client.traders.push(new.object));
-                    self.at(0, Event::Call { caller: self.callers.len() });
-                    self.callers.push(new);
+                if let Some((object, is_club)) = self.callers[caller].hear(seq, answer) {
+                    self.add_object(caller, object, is_club);
+                }
+                if let Err(Unordered::Unpaid(unpaid)) = answer {
+                    self.count(if unpaid.shortage.is_rate() { "gas: a rate is used up" } else { "gas: nobody pays" });
                 }
                 if *answer == Err(Unordered::NeverRan) {
                     self.count("expired operation");
@@ -115,9 +106,23 @@ impl World {
         Ok(())
     }
 
+    /// A publisher has created an object, which gets its callers.
+    fn add_object(&mut self, publisher: usize, object: Address, is_club: bool) {
+        if is_club {
+            self.clubs.push(object);
+        } else {
+            self.traders.push(object);
+            self.clients.iter_mut().for_each(|client| client.traders.push(object));
+        }
+        for caller in self.callers[publisher].callers_of(object, is_club, self.faults.prices) {
+            self.at(0, Event::Call { caller: self.callers.len() });
+            self.callers.push(caller);
+        }
+    }
+
     /// An operation that nobody has answered, and replicas that count otherwise than the log.
     pub(super) fn open_calls(&self) -> Option<String> {
-        for (number, caller) in self.callers.iter().enumerate().filter(|(_, caller)| !caller.is_hasty) {
+        for (number, caller) in self.callers.iter().enumerate().filter(|(_, caller)| caller.is_awaited()) {
             if let Some(seq) = caller.called.iter().position(|called| !called.is_answered) {
                 return Some(format!("operation {seq} of caller {number} of shard {} has no answer", caller.shard));
             }
@@ -131,20 +136,24 @@ impl World {
         honest.filter_map(|node| Some(node.replica.as_ref()?.ledger()))
     }
 
+    /// The one among them that has run most of a shard's log.
+    pub(super) fn newest_ledger(&self, shard: ShardAddress) -> Option<&ShardLedger> {
+        self.ledgers().filter(|ledger| ledger.shard() == shard).max_by_key(|ledger| ledger.ran())
+    }
+
     /// What objects still have to do, or to get.
     pub(super) fn open_tasks(&self) -> Option<String> {
         let task = self.ledgers().find_map(|ledger| ledger.tasks(u64::MAX, 1).pop());
         task.map(|task| format!("{task:?} is not done")).or_else(|| self.watch.model.objects.open())
     }
 
-    /// At the end each trader knows its balance, each scheduled call has run once, and each message has been heard in its order or refused.
-    /// Its sender has learnt which, unless the method for the reply has failed, and then the reply is still there with its money.
+    /// At the end each trader knows its balance, each scheduled call has run once or waits for gas, and each message has been heard in its order
+    /// or refused. Its sender has learnt which, unless the method for the reply has failed, and then the reply is still there with its money.
     pub(super) fn traders_agree(&self) -> Result<(), Broken> {
         const NAME: &str = watch::objects::NAME;
         let (mut answered, mut heard) = (0, 0);
         for object in &self.traders {
-            let own = self.ledgers().filter(|ledger| ledger.shard().contains(object));
-            let live = own.map(ShardLedger::live_objects).max_by_key(|live| live.ran()).unwrap();
+            let live = self.newest_ledger(object.shard(self.shape.level)).unwrap().live_objects();
             let mut counts = trader::counts(live, object).unwrap();
             let (balance, account) = (live.balance(object).0, self.watch.model.account(object).balance);
             let mut kept = 0;
@@ -164,9 +173,10 @@ impl World {
                 is_whole,
                 "{object:?} can spend {balance} of {account}, replies keep {kept}, and it has {counts:?}"
             );
+            let has_rung =
+                if live.waits_for_gas(object) { counts.rung < counts.planned } else { counts.rung == counts.planned };
             // It takes a gap in the numbers of messages for a fault.
-            let is_right =
-                counts.faults <= self.watch.model.objects.missed(object, trader::HEAR) && counts.rung == counts.planned;
+            let is_right = counts.faults <= self.watch.model.objects.missed(object, trader::HEAR) && has_rung;
             hold!(NAME, is_right && counts.told == counts.answered + counts.refused, "{object:?}: {counts:?}");
             (answered, heard) = (answered + counts.answered, heard + counts.heard);
         }

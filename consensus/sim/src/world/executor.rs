@@ -18,6 +18,9 @@ impl World {
     pub(super) fn ran(&mut self, node: usize, job: &Job) -> Result<(), Broken> {
         let results = job.run();
         self.note(|w| format!("{} has run {results:?}", w.nodes[node].me));
+        if let Some(replica) = &self.nodes[node].replica {
+            self.watch.gas.runs(replica.ledger(), &results)?;
+        }
         self.step(node, Input::Ran(results))
     }
 

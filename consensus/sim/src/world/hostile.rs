@@ -50,7 +50,7 @@ impl World {
     pub(super) fn keeps_budget(&mut self) -> Result<(), Broken> {
         for node in self.nodes.iter().filter(|node| !self.watch.liars.contains(&node.id)) {
             let Some(replica) = &node.replica else { continue };
-            self.watch.budgets.see(node.id.shard, &self.shape.network.limits, replica.ledger().budget())?;
+            self.watch.budgets.see(node.id.shard, replica.ledger().live_objects())?;
         }
         Ok(())
     }

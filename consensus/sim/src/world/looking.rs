@@ -92,6 +92,8 @@ impl World {
         self.counts.delivered = self.watch.model.objects.delivered;
         self.counts.overflowed = self.watch.model.objects.overflowed;
         (self.counts.replaced, self.counts.upgraded) = (self.watch.seats.replaced(), self.watch.seats.upgrades);
+        self.counts.faults.extend(&self.watch.gas.seen);
+        self.counts.faults.extend(self.faults.resizes.then_some(("budgets changed", self.watch.seats.resized)));
         self.watch.budgets.cover_stores()?;
         self.counts_agree()?;
         self.traders_agree()?;

@@ -217,7 +217,7 @@ impl World {
     /// A message goes to each machine that takes itself for a member that `fits`. For a while two may do so for one seat.
     fn speak_to(&mut self, from: usize, message: Message, fits: impl Fn(NodeId) -> bool) -> Result<(), Broken> {
         self.may_leave(from, &message)?;
-        let message = Rc::new(message);
+        let message = Rc::new(self.list_unpaid(from, message));
         for to in 0..self.nodes.len() {
             if self.nodes[to].me == self.nodes[to].id && fits(self.nodes[to].id) {
                 self.speak(from, to, &message)?;

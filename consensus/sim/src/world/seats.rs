@@ -1,10 +1,10 @@
-//! Lost stores, new keys and new rules: what operators do, and how followers hear of their shard.
+//! Lost stores, new keys, new rules and new budgets: what operators do, and how followers hear of their shard.
 
 use super::*;
 use crate::machine::{PACE_US, ask_for_news};
 use smt_consensus::follow;
 use smt_consensus::replica::Voting;
-use smt_types::Rules;
+use smt_types::{Budgets, Rules};
 
 /// Why a seat gets new keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,6 +40,10 @@ impl Operators {
 
 impl World {
     pub(super) fn plan_changes(&mut self) {
+        for number in 1..=2 * u32::from(self.faults.resizes) {
+            let delay = self.operators.random.below(self.end - self.now);
+            self.at(delay, Event::Resize { number });
+        }
         if self.operators.left == 0 {
             return;
         }
@@ -53,7 +57,7 @@ impl World {
 
     /// Whether any seat has been replaced in this run, or will be.
     pub(super) fn changes_seats(&self) -> bool {
-        self.operators.left > 0 || !self.operators.approved.is_empty()
+        self.operators.left > 0 || self.operators.approved.values().flatten().any(|change| change.seat().is_some())
     }
 
     /// Whether a newcomer may yet start, which needs every epoch.
@@ -114,6 +118,19 @@ impl World {
     pub(super) fn upgrade(&mut self) {
         for shard in self.honest_shards() {
             self.approve_in(shard, Reconfiguration::Rules(Rules::NEWEST));
+        }
+    }
+
+    /// The operators of each shard approve two rival budgets with one number. The second change may be approved before the first.
+    pub(super) fn resize(&mut self, number: u32) {
+        let genesis = self.shape.genesis.limits;
+        // The last budgets are no lower than those of genesis, for which the bounds on recovery are made.
+        for halves in if number == 1 { [1, 6] } else { [2, 4] } {
+            for shard in self.honest_shards() {
+                let [fuel_per_second, bytes_per_second] =
+                    [genesis.fuel_per_second, genesis.bytes_per_second].map(|rate| rate * halves / 2);
+                self.approve_in(shard, Reconfiguration::Budgets(Budgets { number, fuel_per_second, bytes_per_second }));
+            }
         }
     }
 
@@ -217,6 +234,9 @@ impl World {
             let mut approved = self.operators.approved.get(&node.id.shard).into_iter().flatten();
             if approved.any(|change| matches!(change, Reconfiguration::Rules(rules) if *rules > replica.rules())) {
                 return Some(format!("{} keeps rules {}", node.id, replica.rules()));
+            }
+            if self.faults.resizes && replica.budgets().number != 2 {
+                return Some(format!("{} keeps {:?}", node.id, replica.budgets()));
             }
         }
         self.watch.seats.open()

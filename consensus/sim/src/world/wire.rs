@@ -123,7 +123,13 @@ impl World {
     }
 
     pub(super) fn burst(&mut self, client: usize) {
-        let sent = if self.is_ending {
+        let is_patron = self.clients[client].is_patron;
+        let sent = if is_patron {
+            if !self.is_ending {
+                self.buy(client);
+            }
+            self.clients[client].again(&self.shape, &self.watch, &mut self.random, usize::MAX)
+        } else if self.is_ending {
             self.clients[client].repent(&self.shape, &mut self.watch, &mut self.random);
             self.clients[client].again(&self.shape, &self.watch, &mut self.random, 4)
         } else {
@@ -141,7 +147,7 @@ impl World {
             let delay = self.random.between(100, 5_000);
             self.at(delay, Event::Submit { to, payment: Box::new(payment) });
         }
-        let wait = self.random.wait(self.client_pause(self.faults.burst_every));
+        let wait = self.random.wait(if is_patron { 700_000 } else { self.client_pause(self.faults.burst_every) });
         self.at(wait, Event::Burst { client });
     }
 }

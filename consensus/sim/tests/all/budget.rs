@@ -5,11 +5,12 @@ use smt_attacks::{START, Source, WORK};
 use smt_consensus::{Ledger as _, Unordered};
 use smt_ledger::objects::{built_in, registry_of};
 use smt_sim::callers::{COUNT, add, expiring, sign};
+use smt_sim::closing::Trial;
 use smt_sim::lab::{Lab, pay};
 use smt_sim::shape::shape_with;
-use smt_sim::{keys, trader};
+use smt_sim::{club, keys, trader};
 use smt_types::operation::CALL_US;
-use smt_types::{Address, Epoch, Limits, ShardAddress, SignedOperation};
+use smt_types::{Address, Budgets, Epoch, Limits, Reconfiguration, ShardAddress, SignedOperation};
 
 /// The rates of a public network. A call with all its fuel takes 100 ms of them.
 const LIMITS: Limits = Limits { prices: None, ..Limits::PUBLIC };
@@ -148,6 +149,40 @@ fn a_stream_of_objects_that_turn_expensive_starves_nobody() {
         });
         assert!(overtaking.is_some_and(|count| count <= 30), "{overtaking:?} after {cheap_calls} cheap calls");
     }
+}
+
+#[test]
+fn a_full_shard_follows_new_budgets_and_ignores_stale_approvals() {
+    let mut trial = Trial::new(&shape_with(0, 3, LIMITS));
+    let object = create(&mut trial.lab, &club::MODULE);
+    for _ in 0..8 {
+        run(&mut trial.lab, object, (club::START, Vec::new()));
+    }
+    let budgets = |number, millions: u64| Budgets { number, fuel_per_second: millions * 1_000_000, ..LIMITS.budgets() };
+    let [lower, higher] = [budgets(1, 40), budgets(2, 200)];
+    let stale = [lower, budgets(2, 10), budgets(4, 10), budgets(3, 0)];
+    // Each step has the operators who approve, their approvals, and the budgets that hold afterwards.
+    let steps: [(usize, &[Budgets], Budgets); 4] =
+        [(1, &[lower], LIMITS.budgets()), (3, &[lower], lower), (2, &[lower, higher], higher), (3, &stale, higher)];
+    for (operators, approved, want) in steps {
+        let approved: Vec<_> = approved.iter().copied().map(Reconfiguration::Budgets).collect();
+        (0..operators).for_each(|node| trial.lab.approve(node, &approved));
+        let mut fuel = Vec::new();
+        for second in 0..9 {
+            if second == 4 {
+                trial.lab.restart(2);
+            }
+            trial.lab.live(1_000_000, |_| true);
+            let live = trial.lab.replica(1).ledger().live_objects().clone();
+            trial.watch().budgets.see(ShardAddress::ROOT, &live).unwrap();
+            fuel.push(live.budget().total.fuel);
+        }
+        trial.check().unwrap();
+        assert!((0..3).all(|node| trial.lab.replica(node).budgets() == want), "{want:?}");
+        let percent = (fuel[8] - fuel[4]) * 25 / want.fuel_per_second;
+        assert!((85..=115).contains(&percent), "{percent} % of {want:?}");
+    }
+    assert_eq!((trial.watch().seats.resized, trial.lab.replica(1).log_head().patience), (2, 0));
 }
 
 #[test]

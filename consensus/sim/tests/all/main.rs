@@ -15,6 +15,7 @@ mod closings;
 mod executor;
 mod fees;
 mod first_start;
+mod gas;
 mod hierarchy;
 mod liars;
 mod objects;

@@ -8,7 +8,7 @@ use smt_sim::lab::{Lab, Mail, pay};
 use smt_sim::trader::{self, Call};
 use smt_types::message::Message;
 use smt_types::operation::LIFETIME_US;
-use smt_types::{Address, Epoch, LaneId, Operation, ShardAddress, SignedOperation};
+use smt_types::{Address, Epoch, Operation, ShardAddress, SignedOperation};
 
 fn call(seq: u64) -> SignedOperation {
     call_of(0, seq)
@@ -255,7 +255,8 @@ fn a_sequencer_restored_from_a_copy_stops_the_cuts_with_an_alarm() {
 /// Makes a call at replica 1, and returns its answer.
 pub(crate) fn run(lab: &mut Lab, object: Address, call: Call) -> Vec<u8> {
     let caller = keys::public_key(4, 0);
-    let seq = lab.replica(1).ledger().lane(&LaneId { object, caller: *caller.as_bytes(), lane: 0 }).unwrap().next;
+    let lane = sign(caller, object, 0, call.clone()).operation.lane_id();
+    let seq = lab.replica(1).ledger().lane(&lane).unwrap().next;
     lab.done.clear();
     lab.operate(1, 0, &sign(caller, object, seq.0, call));
     for _ in 0..50 {

@@ -9,6 +9,7 @@ use smt_sim::hierarchy::{self, print::troubles};
 use smt_sim::lab::{Lab, Mail};
 use smt_sim::liars::Lie;
 use smt_sim::order::{Bounds, search};
+use smt_sim::watch::gas::{PAYER, RATES};
 use smt_sim::world::World;
 use smt_sim::{Options, Verdict, keys, simulate, slots, survivors};
 use smt_types::message::Message;
@@ -59,22 +60,25 @@ fn a_dead_sequencer_is_replaced_by_the_next_cut() {
 /// search goes on and only takes longer; `scripts/sim --planted` then prints the new seed.
 fn seeds(bug: Bug, end: u64) -> impl Iterator<Item = u64> {
     let known = match bug {
-        Bug::IgnoreOperationSeq | Bug::CountDroppedEntries => 1,
+        Bug::IgnoreOperationSeq => 1,
         Bug::SignWithWrongClock => 2,
         Bug::JoinUncheckedStamp => 3,
         Bug::NegativeIntermediates => 4,
-        Bug::IgnoreLock => 5,
+        Bug::IgnoreLock | Bug::IgnoreRates => 5,
+        Bug::CountDroppedEntries => 7,
+        Bug::IgnorePrepared => 8,
         Bug::ConsumeBeyondSupply => 10,
-        Bug::IgnorePrepared | Bug::MovingClockLimit => 17,
+        Bug::MovingClockLimit => 17,
+        Bug::ForgetLateBits => 19,
         Bug::PrepareWithoutProof => 35,
         Bug::CountCreditsOnly => 44,
         Bug::FirstQuorumDecides => 60,
         Bug::AskOneOnly => 87,
         Bug::DropLocksWithBatches => 167,
         Bug::LongBackOff => 179,
-        Bug::TakeEveryCertifiedBatch => 331,
-        Bug::StormOfCuts => 398,
-        Bug::KeepLockedBatches => 501,
+        Bug::TakeEveryCertifiedBatch => 363,
+        Bug::StormOfCuts => 293,
+        Bug::KeepLockedBatches => 506,
         _ => 0,
     };
     std::iter::once(known).chain((0..end).filter(move |seed| *seed != known))
@@ -92,6 +96,14 @@ fn caught(bug: Bug) -> Option<String> {
     if bug == Bug::AskOneOnly {
         return seeds(bug, SURVIVORS)
             .find_map(|seed| Some(format!("survivors {seed}: {}", survivors::run(seed).err()?)));
+    }
+    if let Bug::IgnoreRates | Bug::ChargeObjectForCaller = bug {
+        let invariant = if bug == Bug::IgnoreRates { RATES } else { PAYER };
+        let mut priced = seeds(bug, SEEDS).filter(|seed| seed % 4 == 1);
+        return priced.find_map(|seed| match simulate(seed, Options::default()).verdict {
+            Verdict::Failed(name, what) if name == invariant => Some(format!("seed {seed}: {name}: {what}")),
+            _ => None,
+        });
     }
     let is_unlock = matches!(bug, Bug::VoidUnlisted | Bug::IgnoreFreeze);
     let schedules = if is_unlock { SCHEDULES } else { 0 };

@@ -355,6 +355,11 @@ fn any_message_may_be_lost() {
 }
 
 #[test]
+fn all_replicas_take_up_new_budgets_at_the_same_entry() {
+    search("budgets", 1, 7, |_| true);
+}
+
+#[test]
 fn any_replica_may_crash_at_any_step() {
     search("wiped", 1, 1, |trouble| matches!(trouble, Trouble::Crash(_) | Trouble::Restart(_)));
     search("rotated", 1, 1, |trouble| matches!(trouble, Trouble::Crash(_) | Trouble::Restart(_)));

@@ -4,7 +4,7 @@ use crate::wire::{AddressText, Decimal};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The bounds of each shard, as the genesis names them. They never change.
+/// The present budgets of the node's shard, which its operators can change, and the prices of the genesis.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LimitsInfo {
     /// Fuel that all objects of a shard use together in a second.
@@ -21,6 +21,8 @@ pub struct LimitsInfo {
 pub struct PricesInfo {
     /// What each payment costs its payer beside the amount.
     pub fee: Decimal<u64>,
+    /// The gas that costs as much as one fee.
+    pub gas_per_fee: Decimal<u64>,
     /// The account that collects the fees of this node's shard.
     pub fee_account: AddressText,
     /// The deposit for a unit of storage in an empty shard. It doubles with each sixteenth of `units_max` that is in use.

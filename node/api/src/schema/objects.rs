@@ -1,5 +1,6 @@
 //! Methods for shared objects.
 
+use super::gas::Payer;
 use crate::error::RpcError;
 use crate::wire::{AddressText, Decimal, Hex32, HexBytes, ShardWord};
 use schemars::JsonSchema;
@@ -36,6 +37,10 @@ pub struct OperationResult {
     pub ordinal: Decimal<u64>,
     /// The method's return value, in CBOR.
     pub answer: HexBytes,
+    /// True if the object pays for the caller as a [guest](rpc.md#calls-of-guests); otherwise absent. A guest gains nothing by sending a
+    /// lane's next call before this reply.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub guest: Option<bool>,
 }
 
 /// Request of `smt_getOperation`.
@@ -125,6 +130,12 @@ pub struct OperationRecord {
     /// Payments, messages and replies that it has sent, in order. They leave with its cut.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sent: Option<Vec<Sent>>,
+    /// The gas that it has cost, including its postage and what was prepaid. Absent on a network without prices, and for the origin `call`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub gas: Option<Decimal<u64>>,
+    /// `caller` if a signed operation names its caller as the payer; otherwise absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub payer: Option<Payer>,
 }
 
 impl OperationRecord {

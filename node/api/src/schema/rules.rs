@@ -5,6 +5,7 @@ use super::{
     PAYMENTS_PER_CALL_MAX, STAGES_FOLLOWED, TIMEOUT_MS_DEFAULT, TIMEOUT_MS_MAX, Topic, WaitFor,
 };
 use crate::check::Check;
+use smt_types::operation::MAX_ARGUMENT_BYTES;
 use std::time::Duration;
 
 impl Check for schema::ActivityQuery {}
@@ -125,6 +126,15 @@ impl Check for schema::AccountHistory {
 impl Check for schema::SubmitOperation {
     fn check(&self) -> Result<(), String> {
         check_timeout(self.timeout_ms)
+    }
+}
+
+impl Check for schema::SimulateQuery {
+    fn check(&self) -> Result<(), String> {
+        match self.arguments.0.len() {
+            0..=MAX_ARGUMENT_BYTES => Ok(()),
+            bytes => Err(format!("arguments has {bytes} bytes; at most {MAX_ARGUMENT_BYTES} are allowed")),
+        }
     }
 }
 

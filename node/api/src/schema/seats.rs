@@ -3,8 +3,9 @@
 use crate::wire::{Decimal, Hex32, ShardWord};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use smt_types::Budgets;
 
-/// A change of a shard: `replica` and `key`, or `rules`.
+/// A change of a shard: `replica` and `key`, or `rules`, or `budgets`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Change {
     /// The seat that gets new keys.
@@ -16,6 +17,32 @@ pub struct Change {
     /// The new rules.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rules: Option<u16>,
+    /// The new budgets.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub budgets: Option<BudgetsInfo>,
+}
+
+/// What all objects of a shard may use together.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct BudgetsInfo {
+    /// How often the budgets have been changed; 0 for those of the genesis.
+    pub number: u32,
+    /// The fuel that they may use in a second.
+    pub fuel_per_second: Decimal<u64>,
+    /// The bytes that their calls may store in a second.
+    pub bytes_per_second: Decimal<u64>,
+}
+
+impl From<Budgets> for BudgetsInfo {
+    fn from(Budgets { number, fuel_per_second, bytes_per_second }: Budgets) -> BudgetsInfo {
+        BudgetsInfo { number, fuel_per_second: Decimal(fuel_per_second), bytes_per_second: Decimal(bytes_per_second) }
+    }
+}
+
+impl From<BudgetsInfo> for Budgets {
+    fn from(BudgetsInfo { number, fuel_per_second, bytes_per_second }: BudgetsInfo) -> Budgets {
+        Budgets { number, fuel_per_second: fuel_per_second.0, bytes_per_second: bytes_per_second.0 }
+    }
 }
 
 /// A seat of a committee.
@@ -77,6 +104,8 @@ pub struct Seats {
     pub rules: u16,
     /// The newest rules that this node's release knows.
     pub rules_known: u16,
+    /// Its budgets.
+    pub budgets: BudgetsInfo,
     /// The seats.
     pub seats: Vec<Seat>,
     /// What this node's operator has approved.

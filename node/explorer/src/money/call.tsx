@@ -1,8 +1,11 @@
 // A payment to an object can be a call. Its memo then holds the method and the arguments.
 import { hexToBytes } from "@noble/hashes/utils.js";
 import { useContext } from "preact/hooks";
+import { type Network } from "../../../../sdk/typescript/src/index.js";
+import { readPurchase } from "../gas.js";
 import { call, useAsked } from "../net.js";
-import { Foreign, memo, NetworkContext } from "../ui.js";
+import { Address, Foreign, isObject, memo, NetworkContext } from "../ui.js";
+import { registryOf } from "../verify/program.js";
 import { CallText } from "../workbench/call.js";
 import { type Description } from "../workbench/description.js";
 
@@ -23,9 +26,16 @@ export function useDescriptions(objects: string[]): (object: string) => Descript
   return (object) => reply?.[distinct.indexOf(object)] ?? UNDESCRIBED;
 }
 
-/** A memo as text, or as a call. `description` is that of the payee, if that is an object. */
-export function Memo({ hex, description }: { hex: string; description?: Description }) {
+/** What a payment asks for, if its payee is a registry. */
+export function purchaseOf(hex: string, payee: string, network?: Network) {
+  const purchase = network?.prices && isObject(payee) ? readPurchase(memo(hex), network.address_prefix) : undefined;
+  if (!purchase || registryOf(network!, payee) !== payee) return undefined;
+  return <>{purchase.goods} for {purchase.holder ? <Address of={purchase.holder} /> : "the payer"}</>;
+}
+
+/** A memo as text, as a purchase or as a call. `description` is that of the payee, if that is an object. */
+export function Memo({ hex, payee, description }: { hex: string; payee: string; description?: Description }) {
   const [called, network] = [callOf(hex), useContext(NetworkContext)];
-  if (!description || !called) return <Foreign text={memo(hex)} />;
+  if (!description || !called) return purchaseOf(hex, payee, network) ?? <Foreign text={memo(hex)} />;
   return network ? <CallText of={called} description={description} /> : <i class="quiet">a call</i>;
 }

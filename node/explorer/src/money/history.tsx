@@ -9,7 +9,7 @@ type Entry = History["entries"][number];
 
 /** Only a signed payment has a view of its own. */
 function nameOf({ id, direction, counterparty, collected, returned, epoch = "" }: Entry, address: string) {
-  if (collected) return <>fees of epoch <Amount of={epoch} /></>;
+  if (collected) return <>fees and gas of epoch <Amount of={epoch} /></>;
   if (returned) return "returned";
   return isObject(direction === "out" ? address : counterparty) ? "by an object" : <Id of={id} to="payment" />;
 }
@@ -22,9 +22,9 @@ function stageOf({ id, stage }: Entry, page: Entry[]) {
   return isRefused ? <Badge tone="bad">refused</Badge> : <Badge>{foreign(stage)}</Badge>;
 }
 
-function memoOf({ memo, refusal }: Entry, description?: Description) {
+function memoOf({ memo, refusal }: Entry, payee: string, description?: Description) {
   if (refusal) return <span class="trouble"><Foreign text={refusal.text ? `${refusal.kind}: ${refusal.text}` : refusal.kind} /></span>;
-  return memo ? <Memo hex={memo} description={description} /> : null;
+  return memo ? <Memo hex={memo} payee={payee} description={description} /> : null;
 }
 
 const columnsOf = (address: string, page: Entry[], describe: (payee: string) => Description | undefined): Column<Entry>[] => [
@@ -38,7 +38,7 @@ const columnsOf = (address: string, page: Entry[], describe: (payee: string) => 
     ),
   },
   { name: "Stage", cell: (entry) => stageOf(entry, page) },
-  { name: "Memo or call", wide: true, cell: (entry) => memoOf(entry, describe(payeeOf(entry, address))) },
+  { name: "Memo or call", wide: true, cell: (entry) => memoOf(entry, payeeOf(entry, address), describe(payeeOf(entry, address))) },
 ];
 
 /** What an account has paid and received, newest first, in pages. */

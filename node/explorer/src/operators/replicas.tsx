@@ -9,13 +9,14 @@ interface Replica {
   info?: NodeInfo;
 }
 
+/** The index of the replicas that a node knows in other shards. Followers have an index that no replica has. */
+export const indexOf = ({ replica, committee_size }: NodeInfo) => (replica < committee_size ? replica : 0);
+
 /** The replicas of these shards that a node can query. In networks of more than 27 it knows those of its shard and of its index. */
 function reachable(info: NodeInfo, shards: string[]): Replica[] {
   const all = shards.flatMap((shard) => Array.from({ length: Math.min(info.committee_size, 255) }, (_, replica) => ({ shard, replica })));
   const isSmall = 3 ** info.level * info.committee_size <= 27;
-  // Followers have an index that no replica has.
-  const index = info.replica < info.committee_size ? info.replica : 0;
-  return all.filter(({ shard, replica }) => isSmall || shard === info.shard || replica === index);
+  return all.filter(({ shard, replica }) => isSmall || shard === info.shard || replica === indexOf(info));
 }
 
 function useReplicas(wanted: Replica[]): Replica[] | undefined {

@@ -1,12 +1,18 @@
 import { useReply } from "../net.js";
 import { type NodeInfo } from "../rpc.js";
-import { Amount, Badge, Card, type Column, Foreign, foreign, Id, Notice, Reported, Table, Trouble } from "../ui.js";
+import { Amount, Badge, Card, type Column, Foreign, foreign, grouped, Id, Notice, Reported, size, Table, Trouble } from "../ui.js";
 import { Offence } from "./evidence.js";
+
+interface Budgets {
+  fuel_per_second: string;
+  bytes_per_second: string;
+}
 
 interface Change {
   replica?: number;
   key?: string;
   rules?: number;
+  budgets?: Budgets;
 }
 
 interface Seat {
@@ -22,12 +28,18 @@ interface Seat {
 interface Committee {
   rules: number;
   rules_known: number;
+  budgets: Budgets;
   seats: Seat[];
   candidates: { replica: number; key: string }[];
   announced?: Change;
 }
 
-const ChangeText = ({ of: { replica, key, rules } }: { of: Change }) => (key ? <>key <Id of={key} /> for seat {replica}</> : <>rules {rules}</>);
+const budgetsText = ({ fuel_per_second, bytes_per_second }: Budgets) => `budgets of ${grouped(foreign(fuel_per_second))} fuel and ${size(bytes_per_second)} a second`;
+
+function ChangeText({ of: { replica, key, rules, budgets } }: { of: Change }) {
+  if (key) return <>key <Id of={key} /> for seat {replica}</>;
+  return <>{budgets ? budgetsText(budgets) : `rules ${rules}`}</>;
+}
 
 const columnsOf = (info: NodeInfo): Column<Seat>[] => [
   { name: "Seat", cell: ({ replica, evidence }) => <div class="row">{replica}{replica === info.replica && <Badge tone="info">this node</Badge>}{evidence.map((kind) => <Offence kind={kind} />)}</div> },
@@ -42,7 +54,8 @@ export function Seats({ info }: { info: NodeInfo }) {
   const { reply, error } = useReply<Committee>("smt_getSeats", {}, 4000);
   const title = `Seats of shard ${foreign(info.shard)}`;
   if (!reply) return <Card title={title}><Trouble of={error} what="Seats" /></Card>;
-  const note = `${info.quorum} of ${info.committee_size} must sign. The shard runs rules ${reply.rules}, and this node knows rules up to ${reply.rules_known}.`;
+  const note = `${info.quorum} of ${info.committee_size} must sign. The shard has ${budgetsText(reply.budgets)}. `
+    + `It runs rules ${reply.rules}, and this node knows rules up to ${reply.rules_known}.`;
   return (
     <Card title={title} id="seats" note={note} actions={<Reported />} flush>
       {reply.announced && <Notice tone="info">The next cut applies <ChangeText of={reply.announced} />.</Notice>}

@@ -1,5 +1,6 @@
 // Sample traffic for a development network: real payments, and calls to the chat room of sdk/fixtures/chat.
 import { type Address, type Connection, Journal, Key, SharedObject, t, Wallet } from "../../../../sdk/typescript/src/index.js";
+import { type GasInfo, purchaseMemo } from "../gas.js";
 import { moneyText } from "../ui/money.js";
 import { type Activity } from "./activity.js";
 
@@ -9,6 +10,8 @@ const NAMES = ["Ada", "Ben", "Cleo", "Dev", "Elif", "Finn", "Gus", "Hana"];
 const PURCHASES = ["coffee", "lunch", "a book", "concert tickets", "the taxi", "groceries", "a bike repair"];
 /** Storage that is bought where it has a price: for the program, and again for the room. */
 const STORAGE_BYTES = 1_500_000;
+/** Gas that is enough to publish the program, or for the calls of one run. */
+const GAS = 500_000_000n;
 
 interface User {
   name: string;
@@ -37,17 +40,27 @@ async function makeUser(connection: Connection, name: string): Promise<User> {
   return { name, key, wallet, address: await wallet.address() };
 }
 
-async function buyStorage({ connection, signal }: Traffic, address: Address) {
-  const { registry, limits } = await connection.info();
+/** Spends a payment of the faucet at the registry, unless that is not needed. */
+async function buy({ connection }: Traffic, memo: string, isEnough: () => Promise<boolean>) {
+  if (await isEnough()) return;
+  const { wallet } = await makeUser(connection, "sponsor");
+  await wallet.pay((await connection.info()).registry as Address, await wallet.payable(), { memo, wait: "credited" });
+  // If the registry refuses, the call that needs the purchase fails and explains why.
+  for (let tries = 0; tries < 40 && !(await isEnough()); tries++) await pause(250);
+}
+
+/** Buys storage and gas, where they have a price. */
+async function supply(traffic: Traffic, address: Address) {
+  const { connection, signal } = traffic;
+  const { limits } = await connection.info();
   if (!limits?.prices) return;
   const quota = () => connection.insist<{ units: number; used_bytes: string }>("smt_getQuota", { address }, { signal });
-  const before = await quota();
-  const units = Math.ceil((Number(before.used_bytes) + STORAGE_BYTES) / limits.prices.unit_bytes);
-  if (before.units >= units) return;
-  const { wallet } = await makeUser(connection, "sponsor");
-  await wallet.pay(registry as Address, await wallet.payable(), { memo: `${address.slice(address.indexOf("1") + 1)} ${units}`, wait: "credited" });
-  // If the registry refuses, the call that needs the storage fails and explains why.
-  for (let tries = 0; tries < 40 && (await quota()).units < units; tries++) await pause(250);
+  const units = Math.ceil((Number((await quota()).used_bytes) + STORAGE_BYTES) / limits.prices.unit_bytes);
+  const hasGas = async () => {
+    const { balance, kept } = await connection.insist<GasInfo>("smt_getGas", { address }, { signal });
+    return BigInt(balance) - BigInt(kept) >= GAS;
+  };
+  await Promise.all([buy(traffic, purchaseMemo(address, units), async () => (await quota()).units >= units), buy(traffic, purchaseMemo(address, "gas"), hasGas)]);
 }
 
 const pause = (ms: number) => new Promise((wake) => setTimeout(wake, ms));
@@ -56,12 +69,12 @@ const pause = (ms: number) => new Promise((wake) => setTimeout(wake, ms));
 async function openRoom(traffic: Traffic): Promise<Address> {
   const { connection, module, owner } = traffic;
   const address = owner.address((await connection.network()).address_prefix);
-  await buyStorage(traffic, address);
+  await supply(traffic, address);
   const program = await connection.publish(module, owner);
   const { objects } = await connection.insist<Activity>("smt_getActivity");
   const earlier = objects.find((object) => object.program === program && object.owner === address)?.object as Address | undefined;
   const room = earlier ?? (await connection.create(program, owner));
-  await buyStorage(traffic, room);
+  await supply(traffic, room);
   if (!earlier) await new SharedObject(connection, room, owner).change(SET_TOPIC, TEXT, ["Who owes what"], t.unit);
   return room;
 }

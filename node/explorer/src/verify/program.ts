@@ -40,6 +40,10 @@ export function objectAddress({ level, address_prefix }: Network, name: string, 
   return addressText(builtIns(level, shardIndex(word, level))[name], address_prefix);
 }
 
+/** The registry of an object's shard. */
+export const registryOf = ({ level, address_prefix }: Network, object: string) =>
+  addressText(builtIns(level, shardOf(addressBytes(object), level)).registry, address_prefix);
+
 async function descriptionOf(program: string, object: string): Promise<string> {
   const module = bytesOf((await connection.call("smt_getProgram", { program, object })).module);
   need(programHash(module) === program, "the node has sent another module");

@@ -1,13 +1,12 @@
 import { Pause } from "lucide";
 import { useEffect, useState } from "preact/hooks";
 import { type Emitted, type Operation } from "../../../../sdk/typescript/src/index.js";
-import { readOperation } from "../../../../sdk/typescript/src/operation.js";
 import { useAsked } from "../net.js";
-import { Address, Ago, Badge, Card, type Column, Foreign, href, Icon, Money, Pager, Reported, Table, Trouble, useCursors } from "../ui.js";
-import { announceChange, type Bench, inspect, useBench, useLive } from "./bench.js";
+import { Address, Ago, Amount, Badge, Card, type Column, Foreign, href, Icon, Money, Pager, Reported, Table, Trouble, useCursors } from "../ui.js";
+import { announceChange, type Bench, fetchOf, useBench, useLive } from "./bench.js";
 import { answerOf, argumentsOf, Call, eventOf, Events, isBare, Log, nameOf } from "./call.js";
 import { Failure } from "./failure.js";
-import { type Fetch, type Found, NEWEST, search } from "./history.js";
+import { type Found, NEWEST, search } from "./history.js";
 import { textOf } from "./notation.js";
 import { Switch } from "./switch.js";
 import { Value } from "./value.js";
@@ -16,11 +15,6 @@ const POLL_MS = 1000;
 const TYPING_MS = 250;
 /** Of one operation's events or log lines. Its own page has all. */
 const LINES_MAX = 8;
-
-const fetchOf = (bench: Bench): Fetch => async (before, limit) => {
-  const { operations, next } = await inspect<{ operations: unknown[]; next: string }>(bench, "smt_getOperations", { before: String(before), limit });
-  return { operations: operations.map(readOperation), next: BigInt(next) };
-};
 
 /** Tells the other parts when there is a new operation. A subscription would cost as much as the object is busy. */
 export function Pulse() {
@@ -48,6 +42,8 @@ function Cause({ of: { origin, caller, amount } }: { of: Operation }) {
   return <><Address of={caller} /><div><Badge tone="info">{ORIGINS[origin]}{amount > 0n && <> {origin === "payment" ? "of" : "with"} <Money of={amount} /></>}</Badge></div></>;
 }
 
+const GAS: Column<Operation> = { name: "Gas", align: "right", cell: ({ gas }) => (gas ? <Amount of={gas} /> : null) };
+
 const More = ({ than }: { than: unknown[] }) => (than.length > LINES_MAX ? <small class="quiet">and {than.length - LINES_MAX} more</small> : null);
 
 /** For each view, which operations it lists and what it shows of them. */
@@ -68,6 +64,7 @@ function viewsOf(bench: Bench, filter: string) {
   const calls: Column<Operation>[] = [
     { name: "Call", wide: true, cell: (one) => <>{isBare(one) ? <span class="call">{linked(one)}</span> : <Call of={one} to={link(one)} />}<Outcome of={one} /></> },
     { name: "Caller", cell: (one) => <Cause of={one} /> },
+    ...(bench.network.prices ? [GAS] : []),
   ];
   const beside = (title: string, cell: Column<Operation>["cell"]): Column<Operation>[] => [
     { name: title, wide: true, cell },

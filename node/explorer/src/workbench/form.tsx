@@ -18,6 +18,8 @@ interface FormProps {
   isPrimary?: boolean;
   busy?: boolean;
   submit: (values: Plain[], amount: bigint) => void;
+  /** Adds a button that passes the same values here. */
+  preview?: (values: Plain[], amount: bigint) => void;
   /** The outcome of the last `submit`. */
   children?: ComponentChildren;
 }
@@ -33,18 +35,18 @@ function unitOf(amount: string, currency?: Currency): string {
 }
 
 /** Asks for typed values, with an input for each part or as JSON. */
-export function Form({ name, fields, money, action, isPrimary, busy, submit, children }: FormProps) {
+export function Form({ name, fields, money, action, isPrimary, busy, submit, preview, children }: FormProps) {
   const { prefix, network: { currency } } = useBench();
   const [draft, setDraft] = useState<Draft>(() => blank(structOf(fields)));
   const [json, setJson] = useState<string>();
   const [amount, setAmount] = useState("");
   const [mistake, setMistake] = useState<Error>();
   const id = `input-${name}`;
-  const onSubmit = (event: Event) => {
+  const handle = (use: FormProps["submit"]) => (event: Event) => {
     event.preventDefault();
     if (busy) return;
     try {
-      submit(parse(structOf(fields), json ?? draft, prefix) as Plain[], money === "required" || (money && amount.trim()) ? parseMoney(amount, currency) : 0n);
+      use(parse(structOf(fields), json ?? draft, prefix) as Plain[], money === "required" || (money && amount.trim()) ? parseMoney(amount, currency) : 0n);
       setMistake(undefined);
     } catch (error) {
       if (!(error instanceof Mistake || error instanceof RangeError)) throw error;
@@ -52,7 +54,7 @@ export function Form({ name, fields, money, action, isPrimary, busy, submit, chi
     }
   };
   return (
-    <form id={`call-${name}`} class="inputs" onSubmit={onSubmit}>
+    <form id={`call-${name}`} class="inputs" onSubmit={handle(submit)}>
       {json === undefined
         ? <Fields id={id} fields={fields} draft={draft} change={setDraft} wrong={mistake instanceof Mistake ? [id, ...mistake.path].join("-") : undefined} />
         : <Field label="Arguments" hint="JSON"><textarea id={id} rows={6} spellcheck={false} value={json} onInput={(event) => setJson(event.currentTarget.value)} /></Field>}
@@ -63,6 +65,7 @@ export function Form({ name, fields, money, action, isPrimary, busy, submit, chi
       )}
       <div class="row submit">
         <button type="submit" class={isPrimary ? "primary" : undefined} aria-disabled={busy}>{action}</button>
+        {preview && <button type="button" aria-disabled={busy} onClick={handle(preview)}>Preview</button>}
         {fields.some(({ type }) => shapeOf(type).is !== "scalar") && (
           <label class="check quiet">
             <input type="checkbox" checked={json !== undefined} onChange={(event) => setJson(event.currentTarget.checked ? JSON.stringify(draft, null, 2) : undefined)} />JSON

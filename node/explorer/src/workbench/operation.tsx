@@ -7,6 +7,7 @@ import { answerOf, Events, isBare, Log, nameOf } from "./call.js";
 import { Changes, useReplay } from "./changes.js";
 import { methodOf, structOf } from "./description.js";
 import { Failure } from "./failure.js";
+import { Priced } from "./gas.js";
 import { typed } from "./notation.js";
 import { Answer } from "./value.js";
 
@@ -43,6 +44,7 @@ function Details({ of }: { of: Operation }) {
             ["Log", of.log.length > 0 && <Log lines={of.log} />],
             ["Sent", of.sent.length > 0 && of.sent.map(sentLine)],
             ["Fuel", replay.reply && <Amount of={replay.reply.fuel} />],
+            ["Gas", of.gas ? <><Priced gas={of.gas} />{of.payer && ", paid by the caller"}</> : undefined],
             ["Time", <Time us={of.time * 1000} />],
             ["Ordinal", <Id of={String(of.ordinal)} />],
           ]}

@@ -11,15 +11,15 @@ import { Form } from "./form.js";
 
 const FIELDS: Named[] = [{ name: "memo", type: "string" }];
 
-/** Pays the object from the caller's account, and waits for the outcome. A refusal is an error. */
-export async function pay(bench: Bench, amount: bigint, memo: string | Uint8Array): Promise<Payment> {
-  const { connection, caller, address, mayTopUp } = bench;
+/** Pays the object, or another payee, from the caller's account, and waits for the outcome. A refusal is an error. */
+export async function pay(bench: Bench, amount: bigint, memo: string | Uint8Array, payee = bench.address): Promise<Payment> {
+  const { connection, caller, mayTopUp } = bench;
   requirePinForKeyFile(bench);
   if (caller.source === "object dev") throw new SmtError("invalid_value", "object dev signs no payments. Choose another caller, or open the owner's key file");
   const wallet = new Wallet(connection, caller.signer);
   const missing = amount + (await wallet.fee()) - (await wallet.balance());
   if (missing > 0n && mayTopUp) await wallet.faucet(missing);
-  return wallet.pay(address, amount, { memo });
+  return wallet.pay(payee, amount, { memo });
 }
 
 /** Why a payment has not succeeded, and where its money is. */

@@ -4,9 +4,10 @@ import { type SmtError } from "../../../../sdk/typescript/src/index.js";
 import { unsigned } from "../../../../sdk/typescript/src/object.js";
 import { asError } from "../net.js";
 import { Address, Card, type Column, Foreign, href, Reported, Table } from "../ui.js";
-import { announceChange, requirePinForKeyFile, useBench } from "./bench.js";
+import { announceChange, makeCall, requirePinForKeyFile, useBench } from "./bench.js";
 import { methodName, RETRY } from "./description.js";
 import { Failure } from "./failure.js";
+import { GasAdvice } from "./gas.js";
 
 export interface FailedReply {
   number: string;
@@ -21,14 +22,14 @@ function Retry({ number }: FailedReply) {
   const [last, setLast] = useState<{ busy?: true; error?: SmtError }>({});
   const send = async () => {
     requirePinForKeyFile(bench);
-    await bench.connection.calls().make(bench.caller.signer, unsigned(bench.address, RETRY, [BigInt(number)]));
+    await makeCall(bench, unsigned(bench.address, RETRY, [BigInt(number)]));
   };
   const run = async () => {
     setLast({ busy: true });
     setLast(await send().then(() => ({}), (error) => ({ error: asError(error) })));
     announceChange(bench);
   };
-  return <><button type="button" class="small" disabled={last.busy} onClick={run}>Run again</button>{last.error && <div><Failure of={last.error} /></div>}</>;
+  return <><button type="button" class="small" disabled={last.busy} onClick={run}>Run again</button>{last.error && <div><Failure of={last.error} /><GasAdvice of={last.error} /></div>}</>;
 }
 
 const NOTE = "The method that takes each of these replies has failed. Anybody can run it again once the cause is gone.";

@@ -7,6 +7,7 @@ import { type Program } from "../verify/program.js";
 import { useBench, useLive } from "./bench.js";
 import { methodName } from "./description.js";
 import { Failure } from "./failure.js";
+import { type Gas, GasLeft, GasNotice } from "./gas.js";
 import { type FailedReply } from "./replies.js";
 
 /** Reply of `smt_getObject`. */
@@ -57,7 +58,7 @@ function ScheduleError({ of: { method, failures, ordinal, error, next_us } }: { 
 const ownerOf = ({ owner }: Program) => (owner ? <Address of={owner} /> : "nobody: it is built in");
 const programOf = ({ program }: Program) => (program ? <Id of={program} to="program" /> : "part of the node");
 
-export function Summary({ info, proven }: { info: ObjectInfo; proven: Reply<Verified<Program>> }) {
+export function Summary({ info, proven, gas }: { info: ObjectInfo; proven: Reply<Verified<Program>>; gas: Gas }) {
   const { address } = useBench();
   const claim = (show: typeof ownerOf | typeof programOf) => <span class="identity"><Claim of={proven.reply} show={show} otherwise={show(info)} /></span>;
   const seal = info.sealed ? "Reported as sealed: nobody can replace it" : "Reported as upgradable";
@@ -67,8 +68,10 @@ export function Summary({ info, proven }: { info: ObjectInfo; proven: Reply<Veri
       {info.upgrade && <Notice tone="info">The object is being upgraded to <Id of={info.upgrade} to="program" /></Notice>}
       {info.upgrade_error && <Notice tone="warn">The last upgrade has failed: <Foreign text={info.upgrade_error} /></Notice>}
       {info.schedule_error && <ScheduleError of={info.schedule_error} />}
+      <GasNotice of={gas} />
       <Stats>
         <Stat id="object-balance" label={<>Balance <Reported /></>} note="See its payments" to={href("account", address)}><Money of={info.balance} /></Stat>
+        <GasLeft of={gas} />
         {info.program && <Storage />}
         <Stat id="waiting" label={<>Scheduled <Reported /></>} note={`${counted(info.pending, "message")} pending`}>{counted(info.scheduled, "call")}</Stat>
         <Stat label="Owner">{claim(ownerOf)}</Stat>

@@ -7,7 +7,7 @@ import { asError, signingConnection, useAsked } from "../net.js";
 import { type NodeInfo } from "../rpc.js";
 import { Card, Columns, Empty, Foreign, Id, NetworkContext, Page, Trouble, useNow } from "../ui.js";
 import { useNetwork, useProgram } from "../verify.js";
-import { objectAddress } from "../verify/program.js";
+import { objectAddress, registryOf } from "../verify/program.js";
 import { Activity, Pulse } from "./activity.js";
 import { BenchContext, mayInspect, REFRESH_MS, useBench } from "./bench.js";
 import { Build } from "./build.js";
@@ -17,6 +17,7 @@ import { type Description, fieldsOf } from "./description.js";
 import { developed } from "./dev.js";
 import { Doc } from "./doc.js";
 import { isSingle } from "./entries.js";
+import { GasCards, useGas } from "./gas.js";
 import { Getter } from "./getter.js";
 import { Join } from "./join.js";
 import { Methods } from "./methods.js";
@@ -72,7 +73,9 @@ function Connected({ address, operation, node, network }: Props & { network: Net
     if (!info || !callers) return undefined;
     const description: Description = JSON.parse(info.description);
     const mayTopUp = node.faucet !== undefined && network.kind === "development";
-    return { address, prefix: network.address_prefix, network, description, connection, changes, mayTopUp, caller: callers.current, owner: callers.owner };
+    const registry = registryOf(network, address);
+    const place = { address, prefix: network.address_prefix, network, registry, isInNodesShard: registry === node.registry };
+    return { ...place, description, connection, changes, mayTopUp, caller: callers.current, owner: callers.owner };
   }, [info?.description, callers, connection]);
   if (!info || !callers || !bench || error?.is("unknown_object")) return <Missing address={address} error={error} />;
   return (
@@ -92,7 +95,7 @@ const Closed = () => (
 function Shortcuts() {
   const bench = useBench();
   const hasGetters = bench.description.methods.some(({ kind }) => kind === "getter");
-  const cards = { ...(mayInspect(bench) && { state: "State", operations: "Activity" }), ...(hasGetters && { getters: "Getters" }), "caller-choice": "Mutators" };
+  const cards = { ...(mayInspect(bench) && { state: "State", operations: "Activity" }), ...(bench.network.prices && { gas: "Gas" }), ...(hasGetters && { getters: "Getters" }), "caller-choice": "Mutators" };
   return (
     <nav class="shortcuts" aria-label="Parts of this page">
       {Object.entries(cards).map(([id, name]) => <button key={id} type="button" class="small" onClick={() => document.getElementById(id)?.scrollIntoView()}>{name}</button>)}
@@ -104,6 +107,7 @@ function ObjectView({ info, error, callers }: { info: ObjectInfo; error?: SmtErr
   const bench = useBench();
   const { address, description, network } = bench;
   const proven = useProgram(address, info.program);
+  const gas = useGas();
   // An old state may have the program from before an upgrade, and a state becomes old without any new answer.
   useNow();
   const provenText = proven.reply?.doubt === "outdated" ? undefined : proven.reply?.value.description;
@@ -124,7 +128,7 @@ function ObjectView({ info, error, callers }: { info: ObjectInfo; error?: SmtErr
     <Page kind="Shared object" title={<Foreign text={description.name || "Object"} />} subtitle={<>{description.text?.trim() && <p><Doc text={description.text} /></p>}<Id of={address} full /></>}>
       {address === developed && <Build />}
       {error && <Trouble of={error} what="This object" />}
-      <Summary info={info} proven={proven} />
+      <Summary info={info} proven={proven} gas={gas} />
       {info.failed_replies && <FailedReplies of={info.failed_replies} />}
       <Shortcuts />
       {isWide && state}
@@ -133,6 +137,7 @@ function ObjectView({ info, error, callers }: { info: ObjectInfo; error?: SmtErr
           {!isWide && state}
           {parts.activity}
           {mayInspect(bench) && info.scheduled > 0 && <Scheduled />}
+          <GasCards of={gas} />
           {parts.getters}
         </div>
         <div class="stack">

@@ -11,7 +11,7 @@ use wasm_smith::Config;
 use wasmparser::{BinaryReader, FuncType, FunctionBody, Operator, Parser, Payload, ValType};
 
 /// Host functions, with their numbers of parameters and whether they return a value. All of these are `i32`.
-const HOST: [(&str, usize, bool); 10] = [
+const HOST: [(&str, usize, bool); 11] = [
     ("seed", 1, false),
     ("arguments", 1, false),
     ("answer", 2, false),
@@ -22,6 +22,7 @@ const HOST: [(&str, usize, bool); 10] = [
     ("remove", 2, false),
     ("emit", 4, false),
     ("invoke", 4, true),
+    ("sponsor", 2, false),
 ];
 
 const I32: u8 = 0x7f;

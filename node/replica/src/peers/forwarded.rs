@@ -64,9 +64,12 @@ pub struct Call {
     pub params: Vec<u8>,
     /// The time that is left until the client's deadline.
     pub timeout_ms: u32,
-    /// How much its client has under way at this replica, counted in short calls. It tells the replica whose answers to drop first, without
-    /// telling it who the client is.
+    /// How much its client has under way at this replica, counted in short calls. It tells the replica whose answers to drop first, and
+    /// whose calls to try last.
     pub load: u32,
+    /// A pseudonym of its client, by which the replica shares out the rates for guests. A node may invent any number of them, so the replica
+    /// bounds the node as a whole too.
+    pub client: u64,
     /// The key that has logged in at the calling node. That is the node's word, but any node that may call could also fetch the whole state.
     pub viewer: Option<Address>,
 }

@@ -1,4 +1,4 @@
-//! The operator's approvals: `STATE/approvals/seat-FINGERPRINT` and `rules-N`, each an [`Approval`] in canonical bytes.
+//! The operator's approvals: `STATE/approvals/seat-FINGERPRINT`, `rules-N` and `budgets-N`, each an [`Approval`] in canonical bytes.
 //!
 //! Commands write and delete these files, and the running node reads them. So an approval survives a restart, and approving requires write
 //! access to the state directory.
@@ -6,7 +6,7 @@
 use super::request::Fingerprint;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_base::durable;
-use smt_types::{Canonical as _, Epoch, Reconfiguration, Rules};
+use smt_types::{Budgets, Canonical as _, Epoch, Reconfiguration, Rules};
 use std::os::unix::fs::{MetadataExt as _, lchown};
 use std::path::{Path, PathBuf};
 use std::{fmt, fs, io};
@@ -30,6 +30,8 @@ pub enum Name {
     Seat(Fingerprint),
     /// New rules.
     Rules(Rules),
+    /// New budgets. Those with the same number share a file, so a new approval replaces the old one.
+    Budgets(Budgets),
 }
 
 impl From<&Reconfiguration> for Name {
@@ -37,6 +39,7 @@ impl From<&Reconfiguration> for Name {
         match change {
             Reconfiguration::Seat(change) => Name::Seat(Fingerprint::from(&change.new.ed25519)),
             Reconfiguration::Rules(rules) => Name::Rules(*rules),
+            Reconfiguration::Budgets(budgets) => Name::Budgets(*budgets),
         }
     }
 }
@@ -46,6 +49,9 @@ impl fmt::Display for Name {
         match self {
             Name::Seat(key) => write!(f, "key {key}"),
             Name::Rules(rules) => write!(f, "rules {rules}"),
+            Name::Budgets(Budgets { fuel_per_second, bytes_per_second, .. }) => {
+                write!(f, "budgets of {fuel_per_second} fuel and {bytes_per_second} bytes a second")
+            }
         }
     }
 }
@@ -70,6 +76,7 @@ impl Approvals {
         self.dir.join(match name {
             Name::Seat(key) => format!("seat-{key}"),
             Name::Rules(rules) => format!("rules-{rules}"),
+            Name::Budgets(budgets) => format!("budgets-{}", budgets.number),
         })
     }
 

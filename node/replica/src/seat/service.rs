@@ -13,7 +13,7 @@ use smt_genesis::keys::ReplicaSecrets;
 use smt_ledger::Link;
 use smt_types::message::NodeId;
 use smt_types::seat::MAX_APPROVALS;
-use smt_types::{Epoch, PublicKey, Reconfiguration, Rules, ShardAddress, Signer as _, Succession};
+use smt_types::{Budgets, Epoch, PublicKey, Reconfiguration, Rules, ShardAddress, Signer as _, Succession};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tracing::{info, warn};
@@ -91,11 +91,11 @@ impl SeatService {
                     (link.sent.count.saturating_sub(replica.consumed_by(peer).count), peer)
                 };
                 let backlog = replica.ledger().links().map(waiting).max().filter(|(credits, _)| *credits > BACKLOG_MAX);
-                (replica.succession().clone(), replica.rules(), replica.decided(), backlog)
+                (replica.succession().clone(), (replica.rules(), replica.budgets()), replica.decided(), backlog)
             });
-            if let Ok((succession, rules, decided, backlog)) = asked.await {
+            if let Ok((succession, present, decided, backlog)) = asked.await {
                 if !self.handle.node().is_follower() {
-                    self.pass_on(&folder, &succession, rules, decided, backlog).await;
+                    self.pass_on(&folder, &succession, present, decided, backlog).await;
                 }
                 if let Some((node, secrets)) = &candidate {
                     self.apply(*node, secrets, &succession, decided).await;
@@ -110,14 +110,14 @@ impl SeatService {
         &self,
         folder: &Approvals,
         succession: &Succession,
-        rules: Rules,
+        present: (Rules, Budgets),
         decided: Epoch,
         backlog: Option<Backlog>,
     ) {
         let mut standing: Vec<Standing> = Vec::new();
         for approval in folder.read() {
             let name = Name::from(&approval.change);
-            if let Some(reason) = over(&approval, succession, rules, decided) {
+            if let Some(reason) = over(&approval, succession, present, decided) {
                 match folder.remove(name) {
                     Ok(_) => info!(%name, reason, "deleted an approval"),
                     Err(error) => warn!(%name, reason, %error, "cannot delete an approval"),
@@ -184,13 +184,22 @@ impl SeatService {
 }
 
 /// Why an approval can never count again.
-fn over(approval: &Approval, succession: &Succession, rules: Rules, decided: Epoch) -> Option<String> {
+fn over(
+    approval: &Approval,
+    succession: &Succession,
+    (rules, budgets): (Rules, Budgets),
+    decided: Epoch,
+) -> Option<String> {
     match &approval.change {
         _ if decided >= approval.lapses => Some("it has lapsed".to_owned()),
         Reconfiguration::Rules(new) if *new > Rules::NEWEST => {
             Some("this release does not know these rules".to_owned())
         }
         Reconfiguration::Rules(new) => (*new <= rules).then(|| format!("the shard has rules {rules}")),
+        Reconfiguration::Budgets(new) => {
+            // A node that is behind after a restart must keep the approval until it has caught up.
+            (new.number <= budgets.number).then(|| format!("the shard has {}", Name::Budgets(budgets)))
+        }
         Reconfiguration::Seat(change) if succession.newest().seats(change.seat, &change.new.ed25519) => {
             Some("the key has its seat".to_owned())
         }
@@ -207,8 +216,14 @@ mod tests {
     fn an_approval_is_over_when_it_lapses_or_is_fulfilled() {
         let succession = Succession::new(Arc::new(example::committee()));
         let approval = Approval { change: Reconfiguration::Rules(Rules::DRILL), lapses: Epoch(10) };
-        assert_eq!(over(&approval, &succession, Rules::OBJECTS, Epoch(9)), None);
-        assert!(over(&approval, &succession, Rules::OBJECTS, Epoch(10)).is_some());
-        assert!(over(&approval, &succession, Rules::DRILL, Epoch(9)).is_some());
+        let old = smt_types::Limits::PUBLIC.budgets();
+        assert_eq!(over(&approval, &succession, (Rules::OBJECTS, old), Epoch(9)), None);
+        assert!(over(&approval, &succession, (Rules::OBJECTS, old), Epoch(10)).is_some());
+        assert!(over(&approval, &succession, (Rules::DRILL, old), Epoch(9)).is_some());
+
+        let [new, rival] = [1, 2].map(|more| Budgets { number: 1, fuel_per_second: old.fuel_per_second + more, ..old });
+        let approval = Approval { change: Reconfiguration::Budgets(new), ..approval };
+        let is_over = |budgets| over(&approval, &succession, (Rules::OBJECTS, budgets), Epoch(9)).is_some();
+        assert_eq!([old, new, rival].map(is_over), [false, true, true]);
     }
 }

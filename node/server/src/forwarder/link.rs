@@ -3,7 +3,7 @@
 //! The replica holds a call in memory until it has answered. So a call is charged to its client for that long, even if the client has gone,
 //! out of a window that is smaller than what a replica grants to a node.
 //!
-//! The replica cannot tell this node's clients apart, and a query's time and the length of its answer are known only afterwards. So a client
+//! The replica does not limit this node's clients, and a query's time and the length of its answer are known only afterwards. So a client
 //! has only a few queries at a replica at once. Its others wait here, and are refused if those have overdrawn its budget.
 
 use crate::clients::{Budget, Payer};
@@ -117,7 +117,8 @@ impl Link {
         let (payer, (reply, answer)) = (context::payer(), oneshot::channel());
         let share = payer.client().map_or_else(|| self.own.clone(), |client| client.memory.within(&self.window));
         let load = u32::try_from(share.held().div_ceil(CALL_BYTES).saturating_add(1)).unwrap_or(u32::MAX);
-        let call = Call { id: 0, method: method.to_owned(), params, timeout_ms: 0, load, viewer: context::viewer() };
+        let (client, viewer) = (payer.widest_party(), context::viewer());
+        let call = Call { id: 0, method: method.to_owned(), params, timeout_ms: 0, load, client, viewer };
         let pending = Pending {
             reply,
             deadline,

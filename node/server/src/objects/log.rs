@@ -14,7 +14,7 @@ use smt_types::address::Hrp;
 use smt_types::credit::Credit;
 use smt_types::log::{Entry, Item, ordinal, position_of};
 use smt_types::operation::{DueCall, NestedCall, Notes};
-use smt_types::{Address, Epoch, PaymentId, SignedOperation};
+use smt_types::{Address, Epoch, Payer, PaymentId, SignedOperation};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -133,18 +133,19 @@ impl Log {
     ) -> Option<OperationRecord> {
         let (reader, text) = (self.reader(), |address: &Address| smt_api::convert::address_text(address, self.hrp));
         let (id, mut outcome) = archive::outcome_at(&reader, ordinal, item)?;
-        let Notes { mut events, mut log, mut sent, calls, due } = archive::notes(&reader, &id);
-        let (mut lane, mut credit) = (None, None);
+        let Notes { mut events, mut log, mut sent, calls, due, mut gas } = archive::notes(&reader, &id);
+        let (mut lane, mut credit, mut payer) = (None, None, None);
         let (origin, caller, seq, method, arguments) = match (item, &due) {
             _ if item.object() != Some(object) => {
                 let NestedCall { caller, method, .. } = calls.into_iter().find(|call| call.object == object)?;
                 events.retain(|(by, ..)| *by == object);
                 sent.retain(|sent| sent.payer == object);
-                (log, outcome) = (String::new(), Ok(Vec::new()));
+                (log, outcome, gas) = (String::new(), Ok(Vec::new()), 0);
                 (Origin::Call, caller, 0, method, &[][..])
             }
             (Item::Operation(SignedOperation { operation, .. }), _) => {
                 lane = Some(Decimal(operation.lane));
+                payer = (operation.payer == Payer::Caller).then_some(schema::Payer::Caller);
                 (Origin::Signed, operation.caller.address(), operation.seq.0, operation.method, &*operation.arguments)
             }
             (Item::Due { call, .. }, Some(DueCall { method, arguments, credit: cause })) => {
@@ -191,6 +192,8 @@ impl Log {
             cause: credit.map(|credit| cause(credit).into()),
             amount: credit.filter(|credit| credit.has_money()).map(|credit| Decimal(credit.amount.0)),
             sent: (!sent.is_empty()).then(|| sent.iter().map(one_sent).collect()),
+            gas: (gas > 0).then_some(Decimal(gas)),
+            payer,
         })
     }
 }

@@ -3,7 +3,7 @@
 //! Each node has one task here, like a client's WebSocket, so a node with many calls gets no more turns than one with few. The calls and
 //! their answers are charged to the node, and those of guests to their address. The node shares that memory out among its clients.
 
-use crate::clients::{Payer, Stopwatch};
+use crate::clients::{Party, Payer, Remote, Stopwatch, party};
 use crate::context::{Context, after};
 use crate::lock;
 use crate::queue::Queue;
@@ -13,6 +13,7 @@ use futures::{FutureExt as _, StreamExt as _};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::memory::{CALL_BYTES, Charge, Memory, Share};
 use smt_api::schema::TIMEOUT_MS_MAX;
+use smt_base::host::client_networks;
 use smt_gossip::{PeerId, RESPONSE_BYTES_MAX, ReplySlot};
 use smt_replica::ingress::Forwarded;
 #[cfg(doc)]
@@ -99,7 +100,10 @@ impl Mailboxes {
                 Some(address) => Share::of(memory).for_address(address),
                 None => Share::of(memory),
             };
-            let task = self.clone().serve(caller, share(&memory.calls), share(&memory.answers), requests);
+            // A guest can make up identities, so it counts by its address.
+            let network = request.origin.and_then(|address| client_networks(address).next_back());
+            let node = network.map_or_else(|| party(request.from), |(widest, _)| party(widest));
+            let task = self.clone().serve(caller, node, share(&memory.calls), share(&memory.answers), requests);
             self.router.node.handle.spawn(Box::pin(task));
             mailbox
         });
@@ -109,6 +113,7 @@ impl Mailboxes {
     async fn serve(
         self: Arc<Self>,
         caller: Caller,
+        node: Party,
         for_calls: Share,
         for_answers: Share,
         mut requests: mpsc::Receiver<Request>,
@@ -126,7 +131,7 @@ impl Mailboxes {
                     for call in calls {
                         let load = call.load;
                         match for_calls.take(call.held_bytes()) {
-                            Ok(charge) => running.push(self.run(call, is_guest).map(move |answer| (answer, load, charge))),
+                            Ok(charge) => running.push(self.run(call, node, is_guest).map(move |answer| (answer, load, charge))),
                             Err(error) => outbox.fail(call.id, &error),
                         }
                     }
@@ -152,10 +157,10 @@ impl Mailboxes {
         }
     }
 
-    async fn run(&self, call: Call, is_guest: bool) -> Answer {
-        let (timeout, spent) =
-            (Duration::from_millis(call.timeout_ms.min(TIMEOUT_MS_MAX).into()), Arc::<Stopwatch>::default());
-        let payer = Payer::Peer(spent.clone());
+    async fn run(&self, call: Call, node: Party, is_guest: bool) -> Answer {
+        let timeout = Duration::from_millis(call.timeout_ms.min(TIMEOUT_MS_MAX).into());
+        let remote = Arc::new(Remote { node, client: call.client, load: call.load, spent: Stopwatch::default() });
+        let payer = Payer::Peer(remote.clone());
         let context = Context { viewer: call.viewer, payer: payer.clone(), deadline: Some(after(timeout)) };
         let work = Box::pin(context.scope(AssertUnwindSafe(self.router.serve(&call, is_guest)).catch_unwind()));
         let outcome = match tokio::time::timeout(timeout.saturating_add(GRACE), payer.meter(work)).await {
@@ -172,7 +177,7 @@ impl Mailboxes {
             }
             Err(_) => failure(&RpcError::new(ErrorKind::Timeout, "the replica has not finished the call in time")),
         };
-        let spent_us = u32::try_from(spent.read().as_micros()).unwrap_or(u32::MAX);
+        let spent_us = u32::try_from(remote.spent.read().as_micros()).unwrap_or(u32::MAX);
         Answer { id: call.id, outcome, is_behind: self.router.node.behind().is_some(), spent_us }
     }
 }

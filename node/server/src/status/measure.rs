@@ -58,10 +58,10 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
     let asked = Instant::now();
     let now = node.view.clock.now();
     let read = node.handle.ask(move |replica, _| {
-        let (budget, limits) = (replica.ledger().budget().at(now), replica.limits());
-        let rates = Cost { fuel: limits.fuel_per_second, bytes: limits.bytes_per_second };
+        let (budget, budgets) = (replica.ledger().budget().at(now), replica.budgets());
+        let rates = Cost { fuel: budgets.fuel_per_second, bytes: budgets.bytes_per_second };
         let [used, [fuel, bytes], rates @ [fuel_max, bytes_max]] =
-            [budget.total, budget.taken(&limits), rates].map(|cost| [cost.fuel as f64, cost.bytes as f64]);
+            [budget.total, budget.taken(&budgets), rates].map(|cost| [cost.fuel as f64, cost.bytes as f64]);
         let (log, shard) = (replica.log_head(), replica.me().shard);
         let reports = replica.reported().iter();
         CoreSample {

@@ -43,6 +43,7 @@ impl Committee {
                 since: Decimal(committee.since().0),
                 rules: replica.rules().0,
                 rules_known: Rules::NEWEST.0,
+                budgets: replica.budgets().into(),
                 seats: committee.indices().zip(committee.members()).map(|(at, keys)| seat(replica, at, keys)).collect(),
                 approvals,
                 candidates,
@@ -105,10 +106,12 @@ fn seat(replica: &Replica<ShardLedger>, index: ReplicaIndex, keys: &ReplicaKeys)
 }
 
 fn change(change: &Reconfiguration) -> Change {
+    let nothing = Change { replica: None, key: None, rules: None, budgets: None };
     match change {
         Reconfiguration::Seat(change) => {
-            Change { replica: Some(change.seat.0), key: Some(Hex32(*change.new.ed25519.as_bytes())), rules: None }
+            Change { replica: Some(change.seat.0), key: Some(Hex32(*change.new.ed25519.as_bytes())), ..nothing }
         }
-        Reconfiguration::Rules(rules) => Change { replica: None, key: None, rules: Some(rules.0) },
+        Reconfiguration::Rules(rules) => Change { rules: Some(rules.0), ..nothing },
+        Reconfiguration::Budgets(budgets) => Change { budgets: Some((*budgets).into()), ..nothing },
     }
 }

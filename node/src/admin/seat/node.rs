@@ -4,10 +4,11 @@ use super::shard::{Shard, is_named};
 use anyhow::{Context as _, bail, ensure};
 use smt_api::admin::Admin;
 use smt_api::client::Client;
+use smt_genesis::limits::explain_bounds;
 use smt_replica::seat::approvals::Name;
 use smt_replica::seat::{Approval, Approvals};
 use smt_types::seat::MAX_APPROVALS;
-use smt_types::{Epoch, Reconfiguration};
+use smt_types::{Budgets, Epoch, Genesis, Reconfiguration};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -48,6 +49,23 @@ impl OwnNode {
         self.wait(|shard| shard.approval(name).is_some() || shard.is_decided(name))
             .with_context(|| format!("{} is written, but the node does not show it", file.display()))?;
         Ok(format!("Approved until epoch {lapses}, about a day. `smt-node seat status` shows how far the change is."))
+    }
+
+    /// The budgets that the operator has approved last.
+    pub(super) fn approved_budgets(&self) -> Option<Name> {
+        self.folder
+            .read()
+            .iter()
+            .map(|approval| Name::from(&approval.change))
+            .rfind(|name| matches!(name, Name::Budgets(_)))
+    }
+
+    /// The memory and the disk that a replica needs with these budgets. Empty if there is no bound, or the genesis is too long for one reply.
+    pub(super) fn bounds(&self, budgets: Budgets) -> String {
+        let read = self.client.genesis().ok().and_then(|reply| Genesis::read(&reply.file?.0).ok());
+        let Some((mut genesis, _)) = read else { return String::new() };
+        genesis.limits.bytes_per_second = budgets.bytes_per_second;
+        explain_bounds(&genesis)
     }
 
     /// Deletes an approval, and waits until no report that names it can count any more.

@@ -10,7 +10,7 @@ use smt_base::output::{duration, one_line};
 use smt_replica::seat::approvals::Name;
 use smt_replica::seat::{Fingerprint, Request};
 use smt_types::address::Hrp;
-use smt_types::{PublicKey, Reconfiguration, Rules, SeatChange};
+use smt_types::{Budgets, PublicKey, Reconfiguration, Rules, SeatChange};
 use std::time::Duration;
 
 /// The node's answers.
@@ -24,7 +24,8 @@ fn print(key: Hex32) -> Fingerprint {
 }
 
 fn name_of(change: &Change) -> Option<Name> {
-    change.key.map(|key| Name::Seat(print(key))).or(change.rules.map(|rules| Name::Rules(Rules(rules))))
+    let (rules, budgets) = (change.rules.map(Rules), change.budgets.map(Budgets::from));
+    change.key.map(|key| Name::Seat(print(key))).or(rules.map(Name::Rules)).or(budgets.map(Name::Budgets))
 }
 
 pub(super) fn is_named(change: &Change, name: Name) -> bool {
@@ -64,6 +65,7 @@ impl Shard {
         let is_made = match name {
             Name::Seat(key) => self.seats.seats.iter().any(|seat| print(seat.key) == key),
             Name::Rules(rules) => rules.0 <= self.seats.rules,
+            Name::Budgets(new) => new == self.seats.budgets.into() || new.number < self.seats.budgets.number,
         };
         is_made || self.seats.announced.as_ref().is_some_and(|change| is_named(change, name))
     }
@@ -114,6 +116,22 @@ impl Shard {
         Ok(())
     }
 
+    /// The budgets that follow the present ones, with these rates.
+    pub(super) fn next_budgets(&self, fuel: Option<u64>, bytes: Option<u64>) -> anyhow::Result<Budgets> {
+        let old = Budgets::from(self.seats.budgets);
+        let (fuel_per_second, bytes_per_second) =
+            (fuel.unwrap_or(old.fuel_per_second), bytes.unwrap_or(old.bytes_per_second));
+        let new = Budgets { fuel_per_second, bytes_per_second, ..old };
+        ensure!(
+            new != old,
+            "shard {} already has {}: name another --fuel-per-second or --bytes-per-second",
+            self.info.shard,
+            Name::Budgets(old)
+        );
+        new.check()?;
+        Ok(Budgets { number: old.number.saturating_add(1), ..new })
+    }
+
     /// The dry run: the shard as it is, and what a change would do.
     pub(super) fn forecast(&self, change: &Reconfiguration) -> String {
         let effect = match change {
@@ -136,6 +154,11 @@ impl Shard {
                 format!(
                     "Rules {rules} will {what}. There is no way back.\nA replica or follower whose release does not know them will stop."
                 )
+            }
+            Reconfiguration::Budgets(_) => {
+                "Every replica and follower must keep up: 200 million fuel a second can take a whole core.\n\
+                 Each further MiB a second can take 540 MiB more memory, and 85 GiB more disk for each day of history."
+                    .to_owned()
             }
         };
         format!("{}{}{effect}", self.table(), self.progress(Name::from(change), change.seat().map(|seat| seat.0)))
@@ -170,7 +193,7 @@ impl Shard {
     }
 
     fn table(&self) -> String {
-        let Seats { shard, epoch, since, rules, seats, .. } = &self.seats;
+        let Seats { shard, epoch, since, rules, budgets, seats, .. } = &self.seats;
         let row = |seat: &Seat| {
             let report = match self.silence(seat.replica) {
                 None if self.own().is_none() => "a follower sees no reports".to_owned(),
@@ -187,7 +210,10 @@ impl Shard {
             [format!("seat {}", self.place(seat.replica)), format!("key {}", print(seat.key)), notes.join("; ")]
         };
         let rows = columns(&seats.iter().map(row).collect::<Vec<_>>());
-        format!("shard {shard}: epoch {epoch}, rules {rules}, committee since epoch {since}\n{rows}")
+        let budgets = Name::Budgets((*budgets).into());
+        format!(
+            "shard {shard}: epoch {epoch}, rules {rules}, committee since epoch {since}\n{rows}objects have {budgets}\n"
+        )
     }
 
     /// How far a change is. `replaced`: the seat that gets new keys.

@@ -205,6 +205,7 @@ impl Caller {
             seq: Seq(self.seq),
             expires_us: self.expires_us,
             fuel: 1_000_000,
+            payer: smt_types::Payer::Object,
             method: method.parse().ok().or_else(|| KeyValue::method(method)).unwrap(),
             arguments: Bounded::new(cbor(arguments).0).unwrap(),
         };

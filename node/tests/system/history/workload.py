@@ -16,9 +16,12 @@ WRITERS = 5
 
 
 class Workload:
-    def __init__(self, net, address, seed, genesis=None, pause=0.1):
-        """`net` has the `urls` of the nodes, and makes a `call` at one of them. `pause` is the longest between two calls of a writer."""
-        self._nodes, self._genesis, self._pause = range(len(net.urls)), genesis, pause
+    def __init__(self, net, address, seed, genesis=None, pause=0.1, payer=None):
+        """`net` has the `urls` of the nodes, and makes a `call` at one of them. `pause` is the longest between two calls of a writer.
+
+        With a `payer`, all writers sign with that key and pay with its gas.
+        """
+        self._nodes, self._genesis, self._pause, self._payer = range(len(net.urls)), genesis, pause, payer
         self.operations, self.reads = [], []
         #: Errors that leave the fate of an operation open.
         self.failures = []
@@ -62,7 +65,8 @@ class Workload:
     def _write(self, chance, first):
         """The client sends each operation to one endpoint after another until its answer is definite."""
         urls = self._net.urls
-        cells = SharedObject(Connection(urls[first:] + urls[:first], self._genesis), self._address, Key.make())
+        connection = Connection(urls[first:] + urls[:first], self._genesis)
+        cells = SharedObject(connection, self._address, self._payer or Key.make(), own_gas=self._payer is not None)
         while not self._stops.wait(chance.uniform(0, self._pause)):
             value, method = next(self._values), chance.choice(list(MUTATORS))
             # About half of the shifts are refused.

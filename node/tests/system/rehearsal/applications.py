@@ -17,10 +17,16 @@ from . import plan
 from .actor import Actor, same
 
 
+def as_developer(net, shard, command):
+    """Runs a command of `smt-node object` with the key of the shard's developer."""
+    return json.loads(net.users.run(f"smt-node object {command} --key-file developer-{shard}.key --rpc {net.shards[shard][0].url} --yes --json"))
+
+
 def publish(net, shard, module):
-    """Returns the address of a new object. The key of the shard's developer pays for it."""
-    flags = f"--units 256 --key-file developer-{shard}.key --rpc {net.shards[shard][0].url} --yes --json"
-    return json.loads(net.users.run(f"smt-node object publish {shlex.quote(str(module))} {flags}"))["object"]
+    """Returns the address of a new object, which pays for its callers."""
+    address = as_developer(net, shard, f"publish {shlex.quote(str(module))} --units 256 --gas {plan.GAS_AMOUNT}")["object"]
+    as_developer(net, shard, f"sponsor {address} --member {plan.GAS_RATE} --guests {plan.GAS_RATE}")
+    return address
 
 
 class Application(Actor):
@@ -143,12 +149,15 @@ class History(Actor):
         super().__init__("history")
         self._net, self._nodes, self._address = net, net.shards[shard], publish(net, shard, net.options.cells)
         self.urls, self._log, self._next = [node.url for node in self._nodes], [], "0"
+        # The history needs the ordinals of refused calls. Those of a guest would fail their trial, and never reach the log.
+        as_developer(net, shard, f"fund --gas {plan.GAS_AMOUNT}")
+        self._payer = Key((net.users.home / f"developer-{shard}.key").read_text())
 
     def call(self, node, method, params):
         return self._nodes[node].call(method, params)
 
     def start(self):
-        self._work = Workload(self, self._address, 1, self._net.genesis, pause=3)
+        self._work = Workload(self, self._address, 1, self._net.genesis, pause=3, payer=self._payer)
         super().start()
 
     def finish(self):

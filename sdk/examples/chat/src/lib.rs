@@ -148,6 +148,22 @@ impl Chat {
         messages.into_iter().try_for_each(|message| self.add(Message { id: 0, ..message }).map(drop))
     }
 
+    /// On a network with prices, this user gets a rate of the chat's gas that strangers cannot use up.
+    #[mutator(20)]
+    pub fn sponsor(&mut self, user: Address) -> Result<()> {
+        ensure!(caller() == owner(), "not_owner", "only the chat's owner sponsors users");
+        sponsor(user);
+        Ok(())
+    }
+
+    /// The user shares the rate for guests again.
+    #[mutator(21)]
+    pub fn dismiss(&mut self, user: Address) -> Result<()> {
+        ensure!(caller() == owner(), "not_owner", "only the chat's owner dismisses users");
+        dismiss(user);
+        Ok(())
+    }
+
     /// The channel, if the caller may use it. Only a private one asks who that is, so all readers of a public
     /// channel share one evaluation.
     fn open(&self, name: &String) -> Result<Channel> {

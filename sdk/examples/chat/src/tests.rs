@@ -61,6 +61,19 @@ fn only_members_use_a_private_channel() {
 }
 
 #[test]
+fn only_the_owner_chooses_who_is_sponsored() {
+    let mut chat = chat();
+    assert_eq!(refusal(chat.by(BOB, |chat| chat.sponsor(BOB))), "not_owner");
+    chat.by(ANN, |chat| chat.invite("deals".into(), BOB)).unwrap();
+    assert!(!chat.is_member(BOB));
+    chat.by(ANN, |chat| chat.sponsor(BOB)).unwrap();
+    assert_eq!(refusal(chat.by(BOB, |chat| chat.dismiss(BOB))), "not_owner");
+    assert!(chat.is_member(BOB));
+    chat.by(ANN, |chat| chat.dismiss(BOB)).unwrap();
+    assert!(!chat.is_member(BOB));
+}
+
+#[test]
 fn users_are_online_and_typing_until_they_leave() {
     let mut chat = chat();
     chat.by(ANN, |chat| chat.set_name("Ann".into())).unwrap();

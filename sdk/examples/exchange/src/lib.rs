@@ -83,8 +83,9 @@ impl Exchange {
         Ok(())
     }
 
+    /// The gas suffices even if the token has to put its padding back.
     fn pay_out(&mut self, token: Address, trader: Address, to: Address, amount: u64) {
-        send(token, 3, (to, amount)).then(6, (trader, amount));
+        send(token, 3, (to, amount)).gas(2_000_000).then(6, (trader, amount));
     }
 
     /// It cannot fail, because a debt takes less room than the message has just freed.

@@ -201,11 +201,13 @@ impl Queue {
         Ok(())
     }
 
-    /// The owner names the keys that may use the queue. Until then, everybody may.
+    /// The owner names the keys that may use the queue, and the queue sponsors them. Until then, everybody may use it as a guest.
     #[mutator(17)]
     pub fn restrict(&mut self, users: Vec<Address>) -> Result<()> {
         ensure!(caller() == owner(), "not_owner", "only the queue's owner restricts it");
         ensure!(users.len() <= 64, "too_many", "name at most 64 keys; workers can share one");
+        self.users.iter().flatten().copied().for_each(dismiss);
+        users.iter().copied().for_each(sponsor);
         self.users = Some(users);
         Ok(())
     }

@@ -91,7 +91,9 @@ fn a_restricted_queue_refuses_strangers() {
     queue.by(OWNER, |queue| queue.restrict(vec![WORKER])).unwrap();
     submit(queue, 1).unwrap();
     assert_eq!(queue.by(user(3), |queue| queue.take(1)).err().unwrap().kind, "not_admitted");
-    assert!(take(queue).is_some());
+    assert!(take(queue).is_some() && queue.is_member(WORKER));
+    queue.by(OWNER, |queue| queue.restrict(vec![user(3)])).unwrap();
+    assert!(queue.is_member(user(3)) && !queue.is_member(WORKER));
 }
 
 #[test]

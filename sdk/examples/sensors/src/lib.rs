@@ -37,12 +37,16 @@ impl Sensors {
         self.readings.prefix(device).rev().map(|(_, reading)| reading).page(range)
     }
 
-    /// The owner lets a device write, or stops it.
+    /// The owner lets a device write and sponsors its calls, or stops it.
     #[mutator(2)]
     pub fn admit(&mut self, device: Address, admitted: bool) -> Result<()> {
         ensure!(caller() == owner(), "not_owner", "only the log's owner admits devices");
         let newest = self.devices.get(device).map_or(0, |device| device.newest);
         self.devices.insert(Device { address: device, is_admitted: admitted, newest });
+        match admitted {
+            true => sponsor(device),
+            false => dismiss(device),
+        }
         Ok(())
     }
 
@@ -100,6 +104,15 @@ mod tests {
                 .map(|reading| reading.value)
                 .eq([8, 7, 7])
         );
+    }
+
+    #[test]
+    fn only_an_admitted_device_is_sponsored() {
+        let log = &mut Local::<Sensors>::new(OWNER);
+        for admitted in [true, false] {
+            log.by(OWNER, |log| log.admit(DEVICE, admitted)).unwrap();
+            assert_eq!(log.is_member(DEVICE), admitted);
+        }
     }
 
     #[test]

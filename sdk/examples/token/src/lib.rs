@@ -2,6 +2,8 @@ use smt_object::*;
 
 /// The method that `transfer_and_call` calls. If users could choose it, they could make the token do anything in its own name.
 const RECEIVE: u32 = 1000;
+/// The gas of that call. It covers an exchange's work and the postage of its payout.
+const RECEIVE_GAS: u64 = 5_000_000;
 
 /// A fungible token. Its supply is fixed, so no balance can overflow.
 #[shared_object]
@@ -60,7 +62,7 @@ impl Token {
         self.spare.pop();
         // The receiver's account is opened now, while a lack of room can still refuse the call.
         self.credit(to, 0);
-        send(to, RECEIVE, (caller(), amount, memo)).then(5, (caller(), to, amount));
+        send(to, RECEIVE, (caller(), amount, memo)).gas(RECEIVE_GAS).then(5, (caller(), to, amount));
         Ok(())
     }
 

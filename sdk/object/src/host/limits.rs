@@ -4,6 +4,12 @@ use crate::cbor::{BYTES, FLOAT, Reader, TEXT};
 
 /// Most fuel of a call.
 pub const FUEL_MAX: u64 = 10_000_000;
+/// The gas of a message without money, unless its sender declares another amount. A message runs with as much fuel as it has gas.
+pub const MESSAGE_GAS: u64 = 1_000_000;
+/// The gas of a message with money.
+pub const FEE_GAS: u64 = 2_000_000;
+/// The amounts of gas that a sender may declare.
+pub const DECLARED_GAS: core::ops::RangeInclusive<u64> = 100_000..=64_000_000;
 /// Most bytes of a call's arguments.
 pub const ARGUMENT_BYTES_MAX: usize = 64 << 10;
 /// Most bytes of an answer.

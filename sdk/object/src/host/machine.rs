@@ -22,6 +22,8 @@ pub(crate) struct Machine {
     pub(super) shard: Arc<Shard>,
     pub(super) is_query: bool,
     pub(super) fuel: u64,
+    /// The fuel that it has begun with.
+    fuel_max: u64,
     pub(super) event_bytes: usize,
     /// The keys that have been written.
     pub(super) changed: BTreeSet<Vec<u8>>,
@@ -64,16 +66,25 @@ impl From<Failure> for Refusal {
 }
 
 /// Runs an operation or a query, which must not panic outside of [`enter`]. Also returns the fuel that it has used.
-pub(crate) fn run<A>(shard: &mut Arc<Shard>, is_query: bool, act: impl FnOnce() -> A) -> (A, u64) {
+pub(crate) fn run<A>(shard: &mut Arc<Shard>, is_query: bool, fuel: u64, act: impl FnOnce() -> A) -> (A, u64) {
     let (event_bytes, changed, frames, calls, undo) = Default::default();
-    let machine =
-        Machine { shard: std::mem::take(shard), is_query, fuel: FUEL_MAX, event_bytes, changed, frames, calls, undo };
+    let machine = Machine {
+        shard: std::mem::take(shard),
+        is_query,
+        fuel,
+        fuel_max: fuel,
+        event_bytes,
+        changed,
+        frames,
+        calls,
+        undo,
+    };
     // A test may read one object while it is calling another.
     let outer = MACHINE.replace(Some(machine));
     let answer = act();
     let machine = MACHINE.replace(outer).expect("it was set above");
     *shard = machine.shard;
-    (answer, FUEL_MAX - machine.fuel)
+    (answer, fuel - machine.fuel)
 }
 
 /// Runs code as one call of an object.
@@ -231,7 +242,7 @@ impl Machine {
         let left = self.fuel.checked_sub(price + BYTE_FUEL * bytes as u64);
         self.fuel = left.unwrap_or(0);
         if left.is_none() {
-            end("out_of_fuel", format!("the call needs more than {FUEL_MAX} fuel: do less in one call"));
+            end("out_of_fuel", format!("the call needs more than {} fuel: do less in one call", self.fuel_max));
         }
     }
 

@@ -37,6 +37,9 @@ mod smt {
         pub(super) fn pay(payee: &Address, amount: u64, memo: *const u8, len: usize);
         pub(super) fn send(object: &Address, method: u32, at: *const u8, len: usize);
         pub(super) fn then(method: u32, at: *const u8, len: usize);
+        pub(super) fn declare_gas(gas: u64);
+        pub(super) fn gas() -> u64;
+        pub(super) fn sponsor(member: &Address, is_member: u32);
         pub(super) fn amount() -> u64;
         pub(super) fn invoke(object: &Address, method: u32, at: *const u8, len: usize) -> usize;
         pub(super) fn schedule(time: u64, every: u64, method: u32, at: *const u8, len: usize) -> u64;
@@ -157,6 +160,18 @@ pub fn send(object: &Address, method: u32, bytes: &[u8]) {
 
 pub fn then(method: u32, bytes: &[u8]) {
     unsafe { smt::then(method, bytes.as_ptr(), bytes.len()) }
+}
+
+pub fn declare_gas(gas: u64) {
+    unsafe { smt::declare_gas(gas) }
+}
+
+pub fn gas() -> u64 {
+    unsafe { smt::gas() }
+}
+
+pub fn sponsor(member: &Address, is_member: bool) {
+    unsafe { smt::sponsor(member, is_member.into()) }
 }
 
 pub fn amount() -> u64 {

@@ -52,12 +52,15 @@ pub(crate) struct Instance {
     pub(crate) paid: Vec<(Address, u64)>,
     /// Its messages whose replies have not run, by number.
     pub(crate) pending: BTreeMap<u64, Message>,
+    pub(crate) members: BTreeMap<Address, ()>,
+    /// The test sets it, and calls neither use nor add to it.
+    pub(crate) gas: u64,
 }
 
 impl Instance {
     pub(crate) fn new(program: Program, owner: Address) -> Instance {
-        let (state, scheduled, counters, events, paid, pending) = Default::default();
-        Instance { program, owner, state, scheduled, counters, events, paid, pending }
+        let (state, scheduled, counters, events, paid, pending, members) = Default::default();
+        Instance { program, owner, state, scheduled, counters, events, paid, pending, members, gas: 0 }
     }
 }
 
@@ -85,6 +88,8 @@ pub(crate) struct Message {
     pub(crate) to: Address,
     pub(crate) amount: u64,
     pub(crate) content: Content,
+    /// The gas that its sender has declared.
+    pub(crate) gas: Option<u64>,
     /// The method that takes the reply, and its further arguments.
     pub(crate) then: Option<(u32, Vec<u8>)>,
     /// The outcome, once it is known.

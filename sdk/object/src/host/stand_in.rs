@@ -12,7 +12,7 @@ use crate::data::{Address, Data};
 use crate::ensure;
 use crate::reach::CALL_MARK;
 
-const REGISTRY: Address = Address(*b"the registry of a test's objects");
+pub(crate) const REGISTRY: Address = Address(*b"the registry of a test's objects");
 
 fn paying<T>(price: u64, bytes: usize, act: impl FnOnce(&mut Machine) -> T) -> T {
     with(|machine| {
@@ -146,6 +146,18 @@ pub fn fee() -> u64 {
     paying(HOST_FUEL, 0, |machine| machine.shard.fee)
 }
 
+/// The gas that is left to pay for the object's calls.
+pub fn gas() -> u64 {
+    paying(READ_FUEL, 0, |machine| machine.object().gas)
+}
+
+/// Names a member, or dismisses one.
+pub fn sponsor(member: &Address, is_member: bool) {
+    storing(WRITE_FUEL, member.0.len(), |machine| {
+        machine.set(|object| &mut object.members, *member, is_member.then_some(()));
+    });
+}
+
 /// The money that has come with the call.
 pub fn amount() -> u64 {
     paying(HOST_FUEL, 0, |machine| machine.frame().amount)
@@ -171,6 +183,7 @@ pub fn pay(payee: &Address, amount: u64, memo: &[u8]) {
         machine.counters().balance = rest;
         machine.push(|object| &mut object.paid, (*payee, amount));
         let is_object = *payee == Address::of_object(payee.0) || machine.shard.objects.contains_key(payee);
+        let is_object = is_object || *payee == REGISTRY;
         post(machine, *payee, amount, content, is_object);
     });
 }
@@ -186,7 +199,7 @@ pub fn send(object: &Address, method: u32, bytes: &[u8]) {
 /// Notes the call's latest payment or message. One that calls no program has its reply at once, and is pending only after `then`.
 fn post(machine: &mut Machine, to: Address, amount: u64, content: Content, calls_program: bool) {
     let (reply, turn) = ((!calls_program).then(|| Ok(().to_bytes())), Some(machine.shard.ordinal));
-    let message = Message { to, amount, content, then: None, reply, turn };
+    let message = Message { to, amount, content, gas: None, then: None, reply, turn };
     let number = calls_program.then(|| keep(machine, None, message.clone()));
     machine.frame().latest = Some((number, message));
 }
@@ -199,6 +212,22 @@ fn keep(machine: &mut Machine, number: Option<u64>, message: Message) -> u64 {
     });
     machine.set(|object| &mut object.pending, number, Some(message));
     number
+}
+
+/// Declares the gas of the message without money that the call has just sent.
+pub fn declare_gas(gas: u64) {
+    paying(READ_FUEL, 0, |machine| {
+        if !DECLARED_GAS.contains(&gas) {
+            end("bad_gas", format!("a message has {} to {} gas", DECLARED_GAS.start(), DECLARED_GAS.end()));
+        }
+        let Some((number @ Some(_), message @ Message { amount: 0, gas: None, .. })) = &mut machine.frame().latest
+        else {
+            end("bad_gas", "gas can be declared once, right after a message without money");
+        };
+        message.gas = Some(gas);
+        let (number, message) = (*number, message.clone());
+        keep(machine, number, message);
+    });
 }
 
 /// Names the method that takes the reply to the call's latest payment or message.

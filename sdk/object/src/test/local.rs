@@ -7,7 +7,7 @@ use std::sync::Arc;
 use crate::call::{Refusal, Result};
 use crate::data::{Address, Data};
 use crate::dispatch::{self, Object};
-use crate::host::limits::BACK_OFF_MS_MAX;
+use crate::host::limits::{BACK_OFF_MS_MAX, FEE_GAS, FUEL_MAX};
 use crate::host::machine::{self, Failure};
 use crate::host::shard::{Content, Instance, Program, Shard};
 use crate::presence::{JOIN, LEAVE};
@@ -45,6 +45,14 @@ impl<T: Object> Local<T> {
         self
     }
 
+    /// The same object with so much gas, which is what [`gas()`](crate::gas) returns from now on. In a test, calls cost none.
+    #[must_use]
+    pub fn with_gas(mut self, gas: u64) -> Self {
+        let address = self.address;
+        self.shard().object(&address).gas = gas;
+        self
+    }
+
     /// The same object with other random numbers from now on. The same seed and calls always give the same numbers.
     #[must_use]
     pub fn with_seed(mut self, seed: u64) -> Self {
@@ -66,7 +74,8 @@ impl<T: Object> Local<T> {
         self.change(caller, 0, mutator)
     }
 
-    /// Like [`Local::by`], for a payable mutator whose call carries money. After an error the caller has the money back.
+    /// Like [`Local::by`], for a payable mutator whose call carries money, and so has the fuel of a payment. After an error the caller
+    /// has the money back.
     #[track_caller]
     pub fn by_paying<A: Outcome>(&mut self, caller: Address, amount: u64, mutator: impl FnOnce(&mut T) -> A) -> A {
         or_panic(self.change(caller, amount, mutator))
@@ -78,7 +87,8 @@ impl<T: Object> Local<T> {
             machine::receive(amount);
             dispatch::change(|object| answer.insert(mutator(object)).refusal().cloned().map_or(Ok(()), Err))
         };
-        match self.operate(|| machine::enter(address, Some(caller), change)) {
+        let fuel = if amount > 0 { FEE_GAS } else { FUEL_MAX };
+        match self.operate_with(fuel, || machine::enter(address, Some(caller), change)) {
             Err(Failure::Ended(reason)) => Err(reason),
             _ => Ok(answer.expect("the mutator has returned")),
         }
@@ -137,7 +147,7 @@ impl<T: Object> Local<T> {
 
     /// Somebody pays the object. After an error the payer has the money back.
     pub fn pay(&mut self, payer: Address, amount: u64, memo: &str) -> Result<()> {
-        self.receive(self.address, payer, amount, &Content::Memo(memo.to_owned())).map(drop)
+        self.receive(self.address, payer, amount, None, &Content::Memo(memo.to_owned())).map(drop)
     }
 
     /// The object's address.
@@ -163,6 +173,11 @@ impl<T: Object> Local<T> {
     /// What the object can spend.
     pub fn balance(&self) -> u64 {
         self.object().counters.balance
+    }
+
+    /// Whether the program has made this address a member with [`sponsor`](crate::sponsor), and has not dismissed it.
+    pub fn is_member(&self, address: Address) -> bool {
+        self.object().members.contains_key(&address)
     }
 
     /// Payees and amounts of all that the program has paid, oldest first.
@@ -226,15 +241,19 @@ impl<T: Object> Local<T> {
     }
 
     pub(super) fn operate<A>(&mut self, act: impl FnOnce() -> A) -> A {
+        self.operate_with(FUEL_MAX, act)
+    }
+
+    pub(super) fn operate_with<A>(&mut self, fuel: u64, act: impl FnOnce() -> A) -> A {
         self.shard().ordinal += 1;
-        let (answer, fuel) = machine::run(&mut self.shard, false, act);
+        let (answer, fuel) = machine::run(&mut self.shard, false, fuel, act);
         self.fuel_used.set(fuel);
         answer
     }
 
     fn query<A>(&self, caller: Option<Address>, getter: impl FnOnce(&T) -> A) -> Result<A> {
         let view = || machine::enter(self.address, caller, || Ok(dispatch::view(getter)));
-        let (answer, fuel) = machine::run(&mut self.shard.clone(), true, view);
+        let (answer, fuel) = machine::run(&mut self.shard.clone(), true, FUEL_MAX, view);
         self.fuel_used.set(fuel);
         Ok(answer?)
     }

@@ -5,9 +5,9 @@ use crate::call::{Refusal, Result};
 use crate::data::{Address, Data};
 use crate::dispatch::Object;
 use crate::ensure;
-use crate::host::limits::SENT_BYTES_MAX;
-use crate::host::machine;
+use crate::host::limits::{FEE_GAS, FUEL_MAX, MESSAGE_GAS, SENT_BYTES_MAX};
 use crate::host::shard::{Content, Message};
+use crate::host::{REGISTRY, machine};
 use crate::reach::{Arguments, Payment, Reply};
 
 impl<T: Object> Local<T> {
@@ -77,7 +77,7 @@ impl<T: Object> Local<T> {
     fn step(&mut self) -> Option<Result<()>> {
         let (sender, number, message) = self.oldest(|_| true)?;
         let Some(reply) = message.reply.clone() else {
-            let outcome = self.receive(message.to, sender, message.amount, &message.content);
+            let outcome = self.receive(message.to, sender, message.amount, message.gas, &message.content);
             self.answer(sender, number, outcome);
             return Some(Ok(()));
         };
@@ -125,14 +125,19 @@ impl<T: Object> Local<T> {
         (message.reply, message.turn) = (Some(outcome), turn);
     }
 
-    /// Runs a message at its receiver.
+    /// Runs a message at its receiver, with as much fuel as it has gas.
     pub(super) fn receive(
         &mut self,
         object: Address,
         sender: Address,
         amount: u64,
+        declared: Option<u64>,
         content: &Content,
     ) -> Result<Vec<u8>> {
+        // The registry takes every purchase, and returns no change.
+        if object == REGISTRY && amount > 0 {
+            return Ok(().to_bytes());
+        }
         let program = self.shard.objects.get(&object).map(|found| found.program);
         let run = || {
             let program = program.expect("the object has been entered");
@@ -153,6 +158,7 @@ impl<T: Object> Local<T> {
             ensure!(answer.len() <= SENT_BYTES_MAX, "answer_too_long", "the answer to a message has at most 1 KiB");
             Ok(answer)
         };
-        Ok(self.operate(|| machine::enter(object, Some(sender), run))?)
+        let gas = declared.unwrap_or(if amount > 0 { FEE_GAS } else { MESSAGE_GAS });
+        Ok(self.operate_with(gas.min(FUEL_MAX), || machine::enter(object, Some(sender), run))?)
     }
 }

@@ -1,7 +1,7 @@
 //! The blocking form of a connection.
 
 use super::runtime::block_on;
-use crate::{Address, Builder, Data, Digest, Network, OpenCall, Outcome, Prefix, Result, Signer};
+use crate::{Address, Builder, Data, Digest, Gas, Network, OpenCall, Outcome, Prefix, Result, Signer};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -47,6 +47,12 @@ impl Connection {
     #[must_use]
     pub fn near(&self, address: Address) -> Connection {
         Connection(self.0.near(address))
+    }
+
+    /// See [`crate::Connection::with_own_gas`].
+    #[must_use]
+    pub fn with_own_gas(&self) -> Connection {
+        Connection(self.0.with_own_gas())
     }
 
     /// The time that [`with_timeout`](Self::with_timeout) has set.
@@ -112,6 +118,16 @@ impl Connection {
     /// See [`crate::Connection::create_with`].
     pub fn create_with(&self, program: Digest, signer: &dyn Signer, init: &[&dyn Data]) -> Result<Address> {
         block_on(self.0.create_with(program, signer, init))
+    }
+
+    /// See [`crate::Connection::gas`].
+    pub fn gas(&self, address: Address) -> Result<Gas> {
+        block_on(self.0.gas(address))
+    }
+
+    /// See [`crate::Connection::give_gas`].
+    pub fn give_gas(&self, object: Address, gas: u64, signer: &dyn Signer) -> Result<()> {
+        block_on(self.0.give_gas(object, gas, signer))
     }
 
     /// See [`crate::Connection::hand_over`].

@@ -2,7 +2,7 @@
 
 use super::connection::Connection;
 use super::runtime::block_on;
-use crate::{Address, Data, Event, Operation, Outcome, Page, PageRange, Pay, Result, Signer, Watch};
+use crate::{Address, Data, Event, Operation, Outcome, Page, PageRange, Pay, Result, Signer, Simulation, Watch};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -51,6 +51,11 @@ impl SharedObject {
     /// See [`crate::SharedObject::change_paying`].
     pub fn change_paying<T: Data>(&self, method: u32, arguments: &[&dyn Data], pay: Pay) -> Result<T> {
         block_on(self.0.change_paying(method, arguments, pay))
+    }
+
+    /// See [`crate::SharedObject::simulate`].
+    pub fn simulate<T: Data>(&self, method: u32, arguments: &[&dyn Data]) -> Result<Simulation<T>> {
+        block_on(self.0.simulate(method, arguments))
     }
 
     /// See [`crate::SharedObject::operate`].

@@ -93,6 +93,16 @@ impl Wallet {
         block_on(self.0.pay_once(idempotency_key, payee, amount, memo, wait))
     }
 
+    /// See [`crate::Wallet::buy_gas`].
+    pub fn buy_gas(&self, holder: Address, amount: u64) -> Result<Payment> {
+        block_on(self.0.buy_gas(holder, amount))
+    }
+
+    /// See [`crate::Wallet::buy_storage`].
+    pub fn buy_storage(&self, holder: Address, amount: u64) -> Result<Payment> {
+        block_on(self.0.buy_storage(holder, amount))
+    }
+
     /// See [`crate::Wallet::open_payments`].
     pub fn open_payments(&self) -> Result<Vec<OpenPayment>> {
         block_on(self.0.open_payments())

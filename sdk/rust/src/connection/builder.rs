@@ -76,7 +76,15 @@ impl<C: From<Connection>> Builder<C> {
             objects: Default::default(),
         };
         let journal = self.journal.map(Arc::from);
-        Ok(Connection { inner: Arc::new(inner), timeout: None, reader: None, journal, near: None }.into())
+        Ok(Connection {
+            inner: Arc::new(inner),
+            timeout: None,
+            reader: None,
+            journal,
+            near: None,
+            payer: Default::default(),
+        }
+        .into())
     }
 }
 

@@ -14,11 +14,21 @@ use smt_object::*;
 /// Most entries that `entries` returns.
 const PAGE: u32 = 128;
 
-/// A row of this length takes more storage than the longest exit: its entry, two nullifiers, and counters that grow.
-const RESERVE_BYTES: usize = 1_150;
+/// A row of this length takes more storage than the longest exit: its entry, two nullifiers, counters that grow, and what a purchase of gas
+/// takes beyond its padding.
+const RESERVE_BYTES: usize = 1_190;
+
+/// A row of this length takes slightly less storage than a payment that waits for its reply.
+const PURCHASE_BYTES: usize = 1_900;
+
+/// The method that takes the registry's reply to a purchase of gas.
+const BOUGHT_GAS: u32 = 6;
 
 /// The pool buys storage each time it has got so many more groups of notes.
 pub const GROUPS_PER_PURCHASE: u32 = 16;
+
+/// It buys gas once it has the fees of so many spends.
+pub const SPENDS_PER_PURCHASE: u64 = 16;
 
 /// A shielded pool. Money enters and leaves in public. Inside, nobody sees payer, payee or amount. Use it with `smt-node wallet`.
 #[shared_object]
@@ -31,6 +41,8 @@ pub struct Pool {
     frontier: Value<Frontier>,
     /// Padding that keeps room for exits. There are at least as many rows as unspent notes of any value.
     reserve: List<Vec<u8>>,
+    /// Padding that keeps room for a purchase of gas, so that even a full pool can make one. It is empty while a purchase is under way.
+    purchase: List<Vec<u8>>,
 }
 
 #[shared_object]
@@ -40,6 +52,7 @@ impl Pool {
         self.terms.set(&terms);
         // The first row of a map also makes its counter, for which an exit might have no room.
         self.spent.insert(&ZERO, &());
+        self.purchase.push(&vec![0; PURCHASE_BYTES]);
     }
 
     /// Always fails. Otherwise an owner could plant notes with another program, upgrade to this one, and seal the object.
@@ -51,18 +64,21 @@ impl Pool {
     /// The network, the verifying key and the storage fee.
     #[getter(1)]
     pub fn terms(&self) -> Terms {
-        self.terms.get().expect("`init` has set them")
+        check_query();
+        self.stored_terms()
     }
 
     /// The length and hash of the log, and the sum of all unspent notes.
     #[getter(2)]
     pub fn head(&self) -> Head {
+        check_query();
         self.head.clone()
     }
 
     /// Up to 128 entries of the log.
     #[getter(3)]
     pub fn entries(&self, from: u32) -> Vec<Entry> {
+        check_query();
         (from..from.saturating_add(PAGE)).map_while(|index| self.log.get(index)).collect()
     }
 
@@ -75,7 +91,7 @@ impl Pool {
         }
         let deposit = Deposit::from_memo(&payment.memo);
         let deposit = deposit.ok_or_else(|| Refusal::new("bad_memo", "deposit with `smt-node wallet shield`"))?;
-        let terms = self.terms();
+        let terms = self.stored_terms();
         let least = terms.least_deposit(fee());
         ensure!(payment.amount >= least, "too_little", "the least deposit is {least}");
         let amount = payment.amount.checked_sub(terms.storage_fee).ok_or_else(out_of_range)?;
@@ -88,7 +104,7 @@ impl Pool {
     /// Spends two notes. Anybody may call this, so sign with a new key.
     #[mutator(5)]
     pub fn transfer(&mut self, transfer: Transfer) -> Result<()> {
-        let (Transfer { spend, proof }, terms) = (transfer, self.terms());
+        let (Transfer { spend, proof }, terms) = (transfer, self.stored_terms());
         check_form(&spend)?;
         for nullifier in &spend.nullifiers {
             ensure!(!self.spent.contains(nullifier), "spent", "a note has been spent already");
@@ -102,6 +118,8 @@ impl Pool {
         if let Some(Withdrawal { payee, amount, memo }) = &spend.withdrawal {
             pay(*payee, *amount, memo);
         }
+        self.head.for_gas += gas_fee(fee());
+        self.top_up_gas();
         let root = match &spend.outputs {
             Some([first, second]) => Some(self.add_notes([first.note, second.note])?),
             None => {
@@ -111,6 +129,17 @@ impl Pool {
         };
         self.record(root, fees, Action::Spend(Box::new(spend)));
         Ok(())
+    }
+
+    /// The next purchase uses money that has come back. This cannot fail, because the padding takes less room than the payment has just freed.
+    #[reply(6)]
+    fn bought_gas(&mut self, _reply: Result<()>) {
+        self.head.for_gas += amount();
+        self.purchase.push(&vec![0; PURCHASE_BYTES]);
+    }
+
+    fn stored_terms(&self) -> Terms {
+        self.terms.get().expect("`init` has set them")
     }
 
     /// The circuit's public value. `poseidon` refuses numbers from the modulus on, so a nullifier has only one form.
@@ -135,17 +164,17 @@ impl Pool {
         self.reserve.push(&vec![0; RESERVE_BYTES]);
         self.head.groups += 1;
         if self.head.groups.is_multiple_of(GROUPS_PER_PURCHASE) {
-            self.buy_storage();
+            buy_storage(balance().saturating_sub(self.head.shielded + self.head.for_gas).saturating_sub(fee()));
         }
         Ok(root)
     }
 
-    /// Offers the registry all money that belongs to no note.
-    fn buy_storage(&self) {
-        let spare = balance().saturating_sub(self.head.shielded).saturating_sub(fee());
-        let address = bech32::encode_lower::<bech32::Bech32m>(bech32::Hrp::parse_unchecked("smt"), &object().0);
-        let address = address.unwrap_or_default();
-        pay(Address(host::registry()), spare, address.strip_prefix("smt1").unwrap_or_default());
+    /// Spends the gas fees if there are enough, unless a purchase is under way.
+    fn top_up_gas(&mut self) {
+        let least = gas_fee(fee()).saturating_mul(SPENDS_PER_PURCHASE).max(1);
+        if self.head.for_gas >= least && self.purchase.pop().is_some() {
+            buy_gas(std::mem::take(&mut self.head.for_gas) - fee()).then(BOUGHT_GAS, ());
+        }
     }
 
     fn record(&mut self, root: Option<Element>, fees: u64, action: Action) {
@@ -153,6 +182,11 @@ impl Pool {
         self.head.digest = entry.digest(&self.head.digest);
         self.head.entries = self.log.push(&entry) + 1;
     }
+}
+
+/// Ends a getter that runs as an operation or a message, which alone have a seed. It would use the pool's gas without paying a fee.
+fn check_query() {
+    assert!(host::seed() == [0; 32], "read the pool with a query; it does not pay for getters");
 }
 
 fn check_form(spend: &Spend) -> Result<()> {

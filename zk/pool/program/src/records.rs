@@ -14,6 +14,12 @@ pub const SALT_BYTES: usize = 13;
 /// With this prefix, no memo is mistaken for a deposit's.
 const MEMO_PREFIX: &str = "note";
 
+/// What each spend pays for the pool's gas, given the network's fee. It buys about twice the gas of the call. The rest covers calls that
+/// pass a gateway's trial and then fail, and the fees of the purchases.
+pub fn gas_fee(fee: u64) -> u64 {
+    fee.saturating_mul(3)
+}
+
 /// What a pool is created with. It never changes.
 #[derive(Data, Clone, Debug, PartialEq, Eq)]
 pub struct Terms {
@@ -32,8 +38,10 @@ pub struct Head {
     pub entries: u32,
     /// The hash chain over them: see [`Entry::digest`].
     pub digest: [u8; 32],
-    /// The sum of all unspent notes. The rest of the pool's balance is for storage.
+    /// The sum of all unspent notes.
     pub shielded: u64,
+    /// The gas fees that have not bought gas yet. The rest of the pool's balance is for storage.
+    pub for_gas: u64,
     /// How many entries have added notes. Each takes a group of three leaves.
     pub groups: u32,
 }
@@ -45,7 +53,7 @@ pub struct Entry {
     pub time_ms: u64,
     /// The tree's new root, if it has added notes.
     pub root: Option<Element>,
-    /// What it has paid for storage and to the network.
+    /// What it has paid for storage, for gas and to the network.
     pub fees: u64,
     /// What has happened.
     pub action: Action,
@@ -119,7 +127,7 @@ impl Terms {
 
     /// The least deposit whose note is worth withdrawing. `fee` is the network's.
     pub fn least_deposit(&self, fee: u64) -> u64 {
-        self.storage_fee.saturating_add(fee).saturating_add(1)
+        self.storage_fee.saturating_add(gas_fee(fee)).saturating_add(fee).saturating_add(1)
     }
 }
 
@@ -152,10 +160,10 @@ impl Transfer {
 }
 
 impl Spend {
-    /// What it pays for storage and to the network, whose fee is `fee`.
+    /// What it pays for storage, for gas and to the network, whose fee is `fee`.
     pub fn fees(&self, terms: &Terms, fee: u64) -> Option<u64> {
         let storage = if self.outputs.is_some() { terms.storage_fee } else { 0 };
-        storage.checked_add(if self.withdrawal.is_some() { fee } else { 0 })
+        storage.checked_add(gas_fee(fee))?.checked_add(if self.withdrawal.is_some() { fee } else { 0 })
     }
 
     /// By how much the spent notes exceed the new ones: the fees and the withdrawal.

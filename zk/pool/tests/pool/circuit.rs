@@ -14,9 +14,9 @@ use std::collections::BTreeSet;
 /// A witness that must not pass, with a name for it.
 type Attack = (String, Vec<Fr>);
 
-/// Ann spends notes of 700 and 500 on notes of 600 and 400, and the storage fee.
+/// Ann spends two notes on notes of 600 and 400, and on the fees.
 fn honest() -> Inputs {
-    World::new(&[700, 500]).draft(ANN, &send(BOB, 600)).unwrap().inputs
+    World::new(&[700, 500 + crate::world::GAS_FEE]).draft(ANN, &send(BOB, 600)).unwrap().inputs
 }
 
 fn with(inputs: &Inputs, changes: &[(&str, usize, i128)]) -> Inputs {

@@ -9,6 +9,7 @@
 )]
 
 mod circuit;
+mod gas;
 mod payments;
 mod random;
 mod refusals;

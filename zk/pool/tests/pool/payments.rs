@@ -23,10 +23,10 @@ fn money_goes_in_changes_hands_and_comes_out_with_real_proofs() {
         assert_eq!(world.log().status(&transfer), Status::Done);
     }
     let sent = EventKind::Sent { payee: Some(key(BOB).viewing_key().address()) };
-    assert_eq!(history(&world, ANN), [(EventKind::Deposited, 5_000, 200), (sent, 3_000, 200)]);
+    assert_eq!(history(&world, ANN), [(EventKind::Deposited, 5_000, 200), (sent, 3_000, 230)]);
     let (received, out) = (EventKind::Received { memo: "for tea".into() }, EventKind::Withdrawn { payee: SHOP });
-    assert_eq!(history(&world, BOB), [(received, 3_000, 0), (out.clone(), 1_000, 210), (out, 1_780, FEE)]);
-    assert_eq!((world.shard.balance(SHOP), world.head().shielded), (2_780, 1_800));
+    assert_eq!(history(&world, BOB), [(received, 3_000, 0), (out.clone(), 1_000, 240), (out, 1_720, GAS_FEE + FEE)]);
+    assert_eq!((world.shard.balance(SHOP), world.head().shielded), (2_720, 1_770));
     assert_eq!(world.account(3), Account::default());
 }
 
@@ -55,14 +55,14 @@ fn a_trial_notices_a_proving_key_with_the_right_verifying_key_and_wrong_points()
 #[test]
 fn equal_notes_are_all_spent_after_as_many_merges_as_it_takes() {
     let mut world = World::new(&[1_000; 4]);
-    let short = DraftError::Insufficient { have: Amount(3_600), need: Amount(3_601) };
-    assert_eq!(world.draft(ANN, &send(BOB, 3_401)).err(), Some(short));
+    let short = DraftError::Insufficient { have: Amount(3_540), need: Amount(3_541) };
+    assert_eq!(world.draft(ANN, &send(BOB, 3_311)).err(), Some(short));
     for is_merge in [true, true, false] {
-        let draft = world.draft(ANN, &send(BOB, 3_400)).unwrap();
+        let draft = world.draft(ANN, &send(BOB, 3_310)).unwrap();
         assert_eq!(draft.is_merge, is_merge);
         world.submit(&prove_quickly(&draft)).unwrap();
     }
-    assert_eq!([ANN, BOB].map(|user| world.account(user).balance().0), [0, 3_400]);
+    assert_eq!([ANN, BOB].map(|user| world.account(user).balance().0), [0, 3_310]);
 }
 
 #[test]

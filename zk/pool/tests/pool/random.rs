@@ -86,7 +86,8 @@ impl Run {
         assert_eq!(accounts.each_ref().map(|account| account.balance().0), self.balances);
         let unspent: u64 = self.balances.iter().sum();
         let purchases = u64::from(head.groups / GROUPS_PER_PURCHASE);
-        let spare = self.for_storage - shard.objects().quota(&pool.address).deposit.0 - purchases * pool.fee.0;
+        let spare =
+            head.for_gas + self.for_storage - shard.objects().quota(&pool.address).deposit.0 - purchases * pool.fee.0;
         assert_eq!((head.shielded, shard.balance(pool.address)), (unspent, unspent + spare));
         assert_eq!(shard.balance(SHOP), self.withdrawn);
         let notes: usize = accounts.iter().map(|account| account.notes.len()).sum();
@@ -119,6 +120,6 @@ fn without_prices_the_balance_is_the_sum_of_the_unspent_notes() {
 }
 
 #[test]
-fn with_prices_the_balance_is_that_sum_and_the_unspent_storage_fees() {
+fn with_prices_the_balance_is_that_sum_and_the_unspent_fees() {
     run(World::new(&[]));
 }

@@ -82,7 +82,7 @@ fn a_nullifier_above_the_modulus_does_not_spend_a_note_again() {
 fn a_withdrawal_neither_wraps_nor_takes_more_than_all_notes() {
     let mut world = World::new(&[5_000]);
     let spend = world.draft(ANN, &exit()).unwrap().spend;
-    for amount in [u64::MAX, u64::MAX - FEE + 1, 5_000 - FEE + 1] {
+    for amount in [u64::MAX, u64::MAX - FEE - GAS_FEE + 1, 5_000 - FEE - GAS_FEE + 1] {
         assert_eq!(forged(&mut world, spend.clone(), |spend| withdrawal(spend).amount = amount), "bad_transfer");
     }
 }
@@ -161,8 +161,8 @@ fn a_payment_that_makes_no_useful_note_goes_back() {
     }
     let above_modulus = Deposit { hidden_owner: [0xff; 32], salt: Default::default() };
     assert_eq!(world.pay(5_000, &above_modulus.to_memo()).unwrap_err(), "bad_element");
-    assert_eq!(world.deposit(ANN, STORAGE_FEE + FEE).unwrap_err(), "too_little");
-    world.deposit(ANN, STORAGE_FEE + FEE + 1).unwrap();
+    assert_eq!(world.deposit(ANN, STORAGE_FEE + GAS_FEE + FEE).unwrap_err(), "too_little");
+    world.deposit(ANN, STORAGE_FEE + GAS_FEE + FEE + 1).unwrap();
     world.run(ANN, &exit()).unwrap();
     assert_eq!(world.shard.balance(SHOP), 1);
 }
@@ -172,6 +172,7 @@ fn an_object_with_a_past_cannot_become_a_pool() {
     let World { mut shard, pool } = World::new(&[]);
     // Another program whose state fits: this one with an empty custom section.
     let object = shard.create(&[PROGRAM, b"\0\x02\x01x"].concat(), pool.terms.to_arguments());
+    shard.buy_gas(object, FIRST_GAS);
     shard.registry(RegistryMethod::Upgrade, &(object.0, program_hash().0)).unwrap();
     let instance = shard.objects().instance(&object).unwrap();
     assert!(instance.program != program_hash() && instance.error.contains("cannot become a pool"), "{instance:?}");
@@ -181,16 +182,20 @@ fn an_object_with_a_past_cannot_become_a_pool() {
 fn the_founder_has_no_power_over_a_sealed_pool() {
     let World { mut shard, pool } = World::new(&[]);
     let object = pool.address.0;
-    shard.registry(RegistryMethod::Seal, &(object,)).unwrap();
     let attempts = [
         shard.registry(RegistryMethod::Upgrade, &(object, program_hash().0)),
         shard.registry(RegistryMethod::Release, &(object, 1u32)),
+        shard.registry(RegistryMethod::ReleaseGas, &(object,)),
+        shard.registry(RegistryMethod::SetRates, &(object, 0u64, GUESTS_RATE - 1)),
         shard.registry(RegistryMethod::Remove, &(object,)),
         shard.registry(RegistryMethod::RemoveProgram, &(program_hash().0,)),
     ];
-    assert_eq!(attempts.map(|outcome| outcome.unwrap_err().kind), ["sealed", "sealed", "sealed", "in_use"]);
+    assert_eq!(
+        attempts.map(|outcome| outcome.unwrap_err().kind),
+        ["sealed", "sealed", "sealed", "sealed", "sealed", "in_use"]
+    );
     let deposit = ((5_000u64, key(ANN).viewing_key().deposit_memo(&[0; 32]), false),).to_bytes();
-    for (method, arguments) in [(smt_ledger::objects::INIT, pool.terms.to_arguments()), (4, deposit)] {
+    for (method, arguments) in [(smt_ledger::objects::INIT, pool.terms.to_arguments()), (4, deposit), (6, Vec::new())] {
         let failure = shard.call(pool.address, method, arguments, TRANSFER_FUEL).unwrap_err();
         assert_eq!(failure.cause, smt_types::operation::Cause::UnknownMethod);
     }

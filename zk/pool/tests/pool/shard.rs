@@ -1,7 +1,7 @@
 //! The ledger of a network with one shard, driven without consensus.
 
 use smt_consensus::ports::{Known, Ran};
-use smt_ledger::objects::{LiveObjects, PART_BYTES, RegistryMethod, funding_memo, program_hash, registry_of};
+use smt_ledger::objects::{LiveObjects, PART_BYTES, RegistryMethod, funding_memo, gas_memo, program_hash, registry_of};
 use smt_ledger::{Ledger as _, ShardLedger};
 use smt_pool::Data;
 use smt_types::crypto::SecretKey;
@@ -9,7 +9,7 @@ use smt_types::log::{Entry, EntryHeader, Item, LogHead, LogPoint, SignedEntryHea
 use smt_types::operation::{CALL_US, Outcome};
 use smt_types::{
     Address, Amount, Bounded, CutValue, DenseTime, Digest, Epoch, Genesis, Lamport, Limits, NetworkId, Operation,
-    Payment, ReplicaIndex, Rules, Seq, ShardAddress,
+    Payer, Payment, ReplicaIndex, Rules, Seq, ShardAddress,
 };
 use std::sync::Arc;
 
@@ -20,6 +20,8 @@ pub struct Shard {
     ledger: ShardLedger,
     /// Has all the money, and signs everything.
     key: SecretKey,
+    /// The gas of each operation and queued call that has run.
+    pub costs: Vec<u64>,
 }
 
 impl Shard {
@@ -29,8 +31,9 @@ impl Shard {
         let mut genesis = Genesis::development(NETWORK, 0, Bounded::default(), accounts);
         (genesis.rules, genesis.limits) = (Rules::NEWEST, limits);
         genesis.fee_accounts = Bounded::truncated(limits.prices.iter().map(|_| Address([0xfe; 32])).collect());
-        let mut shard = Shard { ledger: ShardLedger::genesis(&genesis, ROOT).unwrap().0, key };
+        let mut shard = Shard { ledger: ShardLedger::genesis(&genesis, ROOT).unwrap().0, key, costs: Vec::new() };
         shard.fund(shard.payer(), 100);
+        shard.buy_gas(shard.payer(), 1 << 40);
         shard
     }
 
@@ -51,6 +54,13 @@ impl Shard {
         self.pay(registry_of(ROOT), 1 << 40, &funding_memo(&holder, Some(units)));
     }
 
+    /// Adds gas, if the network has any.
+    pub fn buy_gas(&mut self, holder: Address, gas: u64) {
+        if let Some(prices) = self.objects().limits().prices {
+            self.pay(registry_of(ROOT), prices.price_of_gas(gas).unwrap().0, &gas_memo(&holder));
+        }
+    }
+
     /// Pays, and returns the calls that this has caused.
     pub fn pay(&mut self, payee: Address, amount: u64, memo: &str) -> Vec<Ran> {
         let payment =
@@ -61,6 +71,13 @@ impl Shard {
     }
 
     pub fn call(&mut self, object: Address, method: u32, arguments: Vec<u8>, fuel: u64) -> Outcome {
+        let outcome = self.begin_call(object, method, arguments, fuel);
+        self.settle();
+        outcome
+    }
+
+    /// The same without a cut, so the call's payments are still on their way.
+    pub fn begin_call(&mut self, object: Address, method: u32, arguments: Vec<u8>, fuel: u64) -> Outcome {
         let operation = Operation {
             network: NETWORK,
             object,
@@ -69,12 +86,11 @@ impl Shard {
             seq: Seq(0),
             expires_us: self.next_time_us() + CALL_US / 2,
             fuel,
+            payer: if object == registry_of(ROOT) { Payer::Caller } else { Payer::Object },
             method,
             arguments: Bounded::new(arguments).unwrap(),
         };
-        let outcome = self.run(Item::Operation(operation.sign(&self.key))).pop().unwrap().outcome;
-        self.settle();
-        outcome
+        self.run(Item::Operation(operation.sign(&self.key))).pop().expect("the call is paid for").outcome
     }
 
     pub fn registry(&mut self, method: RegistryMethod, arguments: &impl Data) -> Outcome {
@@ -91,7 +107,7 @@ impl Shard {
     }
 
     /// Cuts and runs queued calls until no money is on its way.
-    fn settle(&mut self) -> Vec<Ran> {
+    pub fn settle(&mut self) -> Vec<Ran> {
         let mut ran = Vec::new();
         loop {
             self.cut(&[]);
@@ -124,7 +140,9 @@ impl Shard {
         let entry = Arc::new(Entry { signed, items: Bounded::truncated(vec![item]) });
         let (mut executed, changes) = self.ledger.lend_objects().run(&[entry]);
         self.ledger.return_objects(changes);
-        executed.pop().unwrap().ran
+        let ran = executed.pop().unwrap().ran;
+        self.costs.extend(ran.iter().map(|ran| ran.notes.gas));
+        ran
     }
 
     fn cut(&mut self, payments: &[Known<'_>]) {

@@ -4,8 +4,8 @@ use crate::world::*;
 use smt_ledger::objects::row_cost;
 use smt_object::host;
 use smt_object::test::{Local, user};
-use smt_pool::{Data as _, Draft, HEAD_KEY, Head, Log, Order, Pool, VerifyingKey};
-use smt_pool_program::GROUPS_MAX;
+use smt_pool::{Data as _, Draft, HEAD_KEY, Head, Log, Order, Pool, TRANSFER, TRANSFER_FUEL, VerifyingKey};
+use smt_pool_program::{GROUPS_MAX, SPENDS_PER_PURCHASE};
 use smt_types::{Address, Amount, Digest, Limits};
 
 #[test]
@@ -16,14 +16,20 @@ fn every_note_leaves_a_full_pool_by_itself() {
     assert_eq!(world.run(ANN, &send(BOB, 5)).unwrap_err(), "state_full");
     assert_eq!(world.run(ANN, &withdraw(5)).unwrap_err(), "state_full");
     let used = |world: &World| world.shard.objects().usage(&world.pool.address).bytes();
+    let gas = world.gas();
     for user in &users {
-        let before = used(&world);
-        world.run(*user, &exit()).unwrap();
+        let (before, transfer) = (used(&world), prove_quickly(&world.draft(*user, &exit()).unwrap()));
+        world.shard.begin_call(world.pool.address, TRANSFER, transfer.to_arguments(), TRANSFER_FUEL).unwrap();
         // The ledger admits any call that does not grow. The margin is for the longer numbers of a large pool.
         assert!(used(&world) + row_cost(0, 40) - row_cost(0, 0) <= before);
+        // Nor does the reply to a purchase of gas grow.
+        let during = used(&world);
+        world.shard.settle();
+        assert!(used(&world) <= during);
     }
-    assert_eq!(world.shard.balance(world.pool.address), 0);
-    assert_eq!(world.shard.balance(SHOP), users.len() as u64 * ((1 << 40) - FEE));
+    assert!(world.gas() > gas, "the exits have bought more gas than they have used");
+    assert_eq!(world.shard.balance(world.pool.address), users.len() as u64 % SPENDS_PER_PURCHASE * GAS_FEE);
+    assert_eq!(world.shard.balance(SHOP), users.len() as u64 * ((1 << 40) - GAS_FEE - FEE));
 }
 
 #[test]
@@ -51,7 +57,8 @@ fn a_full_tree_takes_no_note_and_still_allows_exits() {
     let memo = key(ANN).viewing_key().deposit_memo(&[0; 32]);
     local.pay(user(1), 500, &memo).unwrap();
     let log = local.get(|pool| Log::new(pool.entries(0), &pool.head())).unwrap();
-    local.by(user(1), |pool| host::write(HEAD_KEY, &Head { groups: GROUPS_MAX - 1, ..pool.head() }.to_bytes()));
+    let head = Head { groups: GROUPS_MAX - 1, ..local.get(|pool| pool.head()) };
+    local.by(user(1), |_| host::write(HEAD_KEY, &head.to_bytes()));
     local.pay(user(1), 1, &memo).unwrap();
     assert_eq!(local.pay(user(1), 1, &memo).unwrap_err().kind, "tree_full");
     let account = log.scan(&key(ANN).viewing_key());

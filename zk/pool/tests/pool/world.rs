@@ -2,6 +2,7 @@
 
 use crate::shard::Shard;
 use ark_bn254::Fr;
+use smt_ledger::objects::RegistryMethod;
 use smt_pool::*;
 use smt_types::crypto::Field;
 use smt_types::{Address, Amount, Digest, Limits};
@@ -14,9 +15,10 @@ pub const BOB: u8 = 2;
 /// A public account.
 pub const SHOP: Address = Address([5; 32]);
 
-/// The fee of [`Limits::PUBLIC`], and the pool's in [`World::new`].
+/// The fee of [`Limits::PUBLIC`], and the pool's fees in [`World::new`].
 pub const FEE: u64 = 10;
 pub const STORAGE_FEE: u64 = 200;
+pub const GAS_FEE: u64 = 30;
 
 pub static R1CS: LazyLock<R1cs> = LazyLock::new(constraints);
 pub static SOLVER: LazyLock<Solver> =
@@ -74,6 +76,12 @@ impl World {
     pub fn of(mut shard: Shard, terms: Terms) -> World {
         let address = shard.create(PROGRAM, terms.to_arguments());
         shard.fund(address, 2);
+        shard.buy_gas(address, FIRST_GAS);
+        if shard.objects().limits().prices.is_some() {
+            shard.registry(RegistryMethod::SetRates, &(address.0, 0u64, GUESTS_RATE)).unwrap();
+            // The owner of a sealed object is a guest like anybody else.
+            shard.registry(RegistryMethod::Seal, &(address.0,)).unwrap();
+        }
         World { pool: Pool { address, terms, fee: shard.objects().limits().fee() }, shard }
     }
 
@@ -84,6 +92,10 @@ impl World {
 
     pub fn head(&self) -> Head {
         self.state(HEAD_KEY)
+    }
+
+    pub fn gas(&self) -> u64 {
+        self.shard.objects().gas(&self.pool.address).balance
     }
 
     pub fn log(&self) -> Log {

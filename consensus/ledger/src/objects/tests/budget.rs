@@ -52,8 +52,8 @@ fn items_that_do_nothing_count_and_too_many_get_no_vote() {
     let entries: Vec<Entry> =
         (0..4).map(|_| (world.run(vec![early.clone(); 450]), world.entries.pop().unwrap()).1).collect();
     assert!(world.live.budget().total.bytes - before.total.bytes > 4 * 450 * 8_000);
-    assert!(world.live.budget().taken(&LIMITS).bytes > LIMITS.bytes_per_second + OVERDRAFT_BYTES);
-    assert_eq!([3, 4].map(|count| before.is_overdrawn_by(entries[..count].iter(), &LIMITS)), [false, true]);
+    assert!(world.live.budget().taken(&LIMITS.budgets()).bytes > LIMITS.bytes_per_second + OVERDRAFT_BYTES);
+    assert_eq!([3, 4].map(|count| before.is_overdrawn_by(entries[..count].iter(), &LIMITS.budgets())), [false, true]);
     assert_eq!(world.items((1..=4).map(|call| Item::Due { object, call }).collect()), []);
 }
 

@@ -29,7 +29,7 @@ fn out_of_fuel_says_what_the_fuel_was_used_for_also_in_nested_calls() {
         }
     }
     let short = Call::new(Context::default(), &States::new(), 5).run(&KeyValue, 4, &[]).outcome.unwrap_err().text;
-    assert!(short.ends_with("needed 10,000 more, with 5 left. An operation may bring up to 10,000,000"), "{short}");
+    assert!(short.contains("needed 10,000 more, with 5 left. An operation may bring up to 10,000,000"), "{short}");
 }
 
 #[test]

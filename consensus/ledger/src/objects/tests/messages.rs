@@ -22,7 +22,7 @@ impl Market {
     }
 
     /// Runs cuts and calls until nothing is on its way.
-    fn settle(&mut self) {
+    pub(super) fn settle(&mut self) {
         while self.outbox.iter().any(|credit| credit.payee.is_object()) {
             self.post();
             self.work();
@@ -209,7 +209,9 @@ fn an_owner_hands_an_object_to_a_key_or_to_an_object_that_manages_it_with_messag
     let module = Source { methods: methods.into(), ..Source::new(&[]) }.module();
     market.publish(ANN, &module).unwrap();
     let council = market.create(ANN, &module).unwrap();
-    market.fund(trader, 3);
+    // An object that is handed over pays for its program.
+    let needed = units_for(program_cost(smt_fixtures::module("trader").len()) + OBJECT_BYTES + 4_096);
+    market.fund(trader, needed + 2);
 
     assert!(market.registry(ANN, RegistryMethod::HandOver, &(bytes(&trader.0), bytes(&[0; 32]))).is_err());
     assert_eq!(market.hand_over(ANN, trader, Address::of_object([1; 32])), "other_family");
@@ -223,6 +225,6 @@ fn an_owner_hands_an_object_to_a_key_or_to_an_object_that_manages_it_with_messag
     market.call(BOB, council, 2, &(bytes(&trader.0), bytes(&key(ANN).0))).unwrap();
     market.settle();
     let instance = market.world.live.instance(&trader).unwrap();
-    assert_eq!((instance.owner, instance.is_sealed, market.world.live.units(&trader)), (key(ANN), false, 1));
+    assert_eq!((instance.owner, instance.is_sealed, market.world.live.units(&trader)), (key(ANN), false, needed));
     assert!(matches!(market.held(council), (1.., 0)), "the deposit has come with the reply");
 }

@@ -344,6 +344,7 @@ fn a_payment_of_an_object_costs_the_fee_and_a_message_does_not() {
     world.bring(&[credit(object, 100, Content::default())]);
 
     world.live.limits = smt_types::Limits::PUBLIC;
+    world.endow();
     world.live.apply([(size::quota_key(&object), size::row(&Quota { units: 1, ..Quota::default() }))].into());
     for method in [2, 3] {
         assert_eq!(kind(&world.try_call(ANN, object, method, &NONE)), "insufficient_funds");

@@ -65,7 +65,12 @@ impl Market {
             self.paid.extend(credit.has_money().then_some((credit.payee, credit.amount.0)));
             self.outbox.push(credit.clone());
         }
-        self.world.live.audit(|object| Amount(self.accounts.get(object).copied().unwrap_or(0))).unwrap();
+        let endowed =
+            |object: &Address| self.world.endowed.filter(|_| *object == self.world.live.registry).unwrap_or(0);
+        self.world
+            .live
+            .audit(|object| Amount(self.accounts.get(object).copied().unwrap_or(0) + endowed(object)))
+            .unwrap();
         ran
     }
 
@@ -95,7 +100,7 @@ impl Market {
     }
 
     /// Pays the registry. Returns what comes back.
-    fn pay(&mut self, amount: u64, memo: &str) -> u64 {
+    pub(super) fn pay(&mut self, amount: u64, memo: &str) -> u64 {
         self.paid.clear();
         self.bring(self.world.live.registry, amount, memo, 1);
         self.work();
@@ -155,7 +160,8 @@ impl Market {
 #[test]
 fn a_payment_buys_units_at_a_rising_price_and_the_rest_goes_back() {
     let mut market = Market::new(Some(PRICES));
-    assert_eq!(kind(market.publish(BOB, &filler(0))), "no_quota");
+    market.step();
+    assert_eq!(kind(market.publish(BOB, &filler(0))), "state_full");
     let memo = funding_memo(&key(BOB), Some(18));
     assert_eq!(market.pay(5_000, &memo), 5_000 - 16 * 100 - 2 * 200 - 10);
     let nowhere = funding_memo(&Address::of_object([1; 32]), None);
@@ -254,6 +260,49 @@ fn removing_everything_returns_all_deposits_but_the_fee() {
     assert_eq!(market.release(ANN, key(ANN), 55), Ok(cbor(&(deposits - 10))));
     assert_eq!((market.world.live.units_in_use(), market.world.live.entries(&object, &[], 1)), (1, Vec::new()));
     assert!(market.world.live.module(&program_hash(&filler(0))).is_none(), "the compiled module is gone too");
+}
+
+#[test]
+fn a_publisher_withdraws_whatever_strangers_do_with_the_program() {
+    let (mut market, own) = Market::with_object();
+    let (module, cost) = (filler(0), program_cost(filler(0).len()));
+    market.fund(key(BOB), units_for(cost));
+    assert_eq!(kind(market.create(BOB, &module).map(|_| Vec::new())), "", "his object fits into the same units");
+    assert_eq!(market.world.live.quota(&key(BOB)).units, 0, "it has paid for the whole program");
+    market.fund(key(BOB), units_for(cost));
+    let gift = market.create(BOB, &module).unwrap();
+    market.registry(BOB, RegistryMethod::Seal, &(bytes(&gift.0),)).unwrap();
+    market.registry(BOB, RegistryMethod::HandOver, &(bytes(&gift.0), bytes(&key(ANN).0))).unwrap();
+
+    assert_eq!(kind(market.remove_program(ANN, &module)), "in_use");
+    let hand_over = |market: &mut Market| {
+        kind(market.registry(ANN, RegistryMethod::HandOver, &(bytes(&own.0), bytes(&key(BOB).0))))
+    };
+    assert_eq!(hand_over(&mut market), "state_full");
+    market.fund(own, units_for(cost));
+    assert_eq!(hand_over(&mut market), "");
+    market.remove_program(ANN, &module).unwrap();
+    assert_eq!((market.world.live.usage(&key(ANN)).bytes(), market.world.live.uploads(&key(ANN), 9).len()), (0, 0));
+    market.call(BOB, gift, WORK, &NONE).unwrap();
+    assert_eq!(market.world.live.program(&program_hash(&module)), Some(module));
+}
+
+#[test]
+fn a_program_without_a_publisher_can_be_adopted_and_goes_with_its_last_object() {
+    let mut market = Market::new(None);
+    let (module, name) = (filler(0), program_hash(&filler(0)));
+    market.publish(ANN, &module).unwrap();
+    let objects = [(); 2].map(|()| market.create(BOB, &module).unwrap());
+    market.remove_program(ANN, &module).unwrap();
+    market.publish(BOB, &module).unwrap();
+    assert_eq!(market.world.live.usage(&key(BOB)).bytes(), program_cost(module.len()));
+    market.remove_program(BOB, &module).unwrap();
+    for (object, stays) in objects.into_iter().zip([true, false]) {
+        market.remove(BOB, object).unwrap();
+        market.work();
+        assert_eq!([market.world.live.module(&name).is_some(), market.world.live.program(&name).is_some()], [stays; 2]);
+    }
+    assert!(!market.world.live.all().any(|(key, _)| key.windows(32).any(|part| part == name.0)));
 }
 
 #[test]

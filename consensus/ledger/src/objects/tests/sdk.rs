@@ -14,6 +14,9 @@ const NONE: [u8; 0] = [];
 #[test]
 fn unit_tests_have_the_prices_and_limits_of_the_network() {
     assert_eq!(limits::FUEL_MAX, MAX_FUEL);
+    assert_eq!(limits::MESSAGE_GAS, smt_types::gas::MESSAGE_GAS);
+    assert_eq!(limits::FEE_GAS, smt_types::gas::FEE_GAS);
+    assert_eq!(limits::DECLARED_GAS, smt_types::gas::DECLARED_GAS);
     assert_eq!(limits::CALL_FUEL, call::CALL_FUEL);
     assert_eq!(limits::HOST_FUEL, host::HOST_FUEL);
     assert_eq!(limits::READ_FUEL, call::READ_FUEL);
@@ -50,6 +53,7 @@ fn a_unit_test_has_the_outcome_of_the_module_and_nearly_its_fuel() {
     }
     calls.extend([(10, cbor(&(2_000, "", 0))), (12, cbor(&(5_000,))), (14, cbor(&(60_000,))), (15, cbor(&(50,)))]);
     calls.push((JOIN, cbor(&(1, "too late"))));
+    calls.extend([5, 500_000].map(|declared| (16, cbor(&(100, bytes(&Address::of_object([1; 32]).0), declared)))));
     for (place, (method, arguments)) in calls.into_iter().enumerate() {
         let reply = dry_run(&module, &club.dry_run_request(user(4), method, &arguments)).unwrap();
         let (fuel, answer, failure): (u64, Vec<u8>, Option<(String, String)>) =

@@ -7,7 +7,18 @@ use smt_types::{Address, Bounded, NetworkId, PublicKey, Signature};
 fn operation(lane: u64, seq: u64, expires_us: u64) -> Operation {
     let (object, caller) = (Address([lane as u8 / 3; 32]), PublicKey::from_bytes([9; 32]).unwrap());
     let (network, seq, arguments) = (NetworkId(0), Seq(seq), Bounded::default());
-    Operation { network, object, caller, lane, seq, expires_us, fuel: 0, method: 0, arguments }
+    Operation {
+        network,
+        object,
+        caller,
+        lane,
+        seq,
+        expires_us,
+        fuel: 0,
+        payer: smt_types::Payer::Object,
+        method: 0,
+        arguments,
+    }
 }
 
 fn check(pool: &Pool, now: u64, at: &str) {
@@ -56,7 +67,7 @@ fn indexes_and_counters_follow_the_lanes() {
             now += draw(300_000);
             let (at, lane, call) = (format!("seed {seed}, step {step}"), draw(9) as usize, draw(20));
             let operation = operation(lane as u64, next[lane] + draw(4), now + 1 + draw(30_000_000));
-            let (key, seq, share) = (operation.lane_id(), operation.seq, Share::Quota(operation.object));
+            let (key, seq, share) = (operation.lane_id(), operation.seq, Share::Members(operation.object));
             // The ledger changes: an operation runs, a lane is forgotten (even at once), an object closes or opens.
             let ran = Seq(next[lane]);
             match call {

@@ -1,0 +1,141 @@
+//! Charges the items of the log to their payers, and tells the rest of a node who can pay (`docs/internals/protocol.md`, 9.9).
+
+use super::call::{Called, WRITE_FUEL};
+use super::gas::{self, Gas, Purse, fraction_key};
+use super::live::{Done, LiveObjects};
+use super::queue;
+use super::size;
+use super::state::Changes;
+use super::tab::Tab;
+use smt_consensus::budget::Share;
+use smt_consensus::planted::{Bug, planted};
+use smt_consensus::ports::Unpaid;
+use smt_types::gas::{CALL_GAS, FEE_GAS, Payer, Role, Shortage};
+use smt_types::{Address, Amount, LaneId};
+
+/// The gas and the fuel of giving a turn to an object whose scheduled calls have waited for a refill.
+const WAKE_GAS: u64 = 10 * WRITE_FUEL;
+const WAKE_FUEL: u64 = 2 * WRITE_FUEL;
+
+/// Who would pay for a caller's next operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Funds {
+    /// The key or object whose gas it is.
+    pub holder: Address,
+    /// What the caller is to that holder.
+    pub role: Role,
+    /// The most gas that the operation may cost.
+    pub allowance: u64,
+    /// Why it may not cost more.
+    pub shortage: Shortage,
+}
+
+impl LiveObjects {
+    /// The gas that a key or an object has itself.
+    #[must_use]
+    pub fn gas(&self, holder: &Address) -> Gas {
+        gas::get(&self.states, holder)
+    }
+
+    /// The object whose gas, rates and members `object` uses: its first ancestor, or itself.
+    #[must_use]
+    pub fn sponsor(&self, object: &Address) -> Address {
+        gas::sponsor(&self.registry, &self.states, object).0
+    }
+
+    /// Whether some of an object's scheduled calls wait for a refill.
+    #[must_use]
+    pub fn waits_for_gas(&self, object: &Address) -> bool {
+        queue::turn(&self.states, object).sleeps_under.is_some()
+    }
+
+    /// Who would pay for an operation at a time. `None` without prices.
+    #[must_use]
+    pub fn funds(&self, object: &Address, caller: &Address, payer: Payer, time_us: u64) -> Option<Funds> {
+        let purse = self.purse(object, caller, payer)?;
+        let (allowance, shortage) = purse.allowance(&self.states, time_us);
+        Some(Funds { holder: purse.holder, role: purse.role, allowance, shortage })
+    }
+
+    /// `None` without prices.
+    pub(super) fn purse(&self, object: &Address, caller: &Address, payer: Payer) -> Option<Purse> {
+        self.limits.prices.map(|_| match payer {
+            Payer::Caller if !planted(Bug::ChargeObjectForCaller) => Purse::own(*caller),
+            _ => Purse::of(&self.registry, &self.states, object, caller),
+        })
+    }
+
+    /// The share of the budget that the operations of a lane belong to.
+    pub(crate) fn share(&self, lane: &LaneId) -> Share {
+        if lane.object == Address::default() {
+            return Share::Confirmations;
+        }
+        if lane.payer == Payer::Caller {
+            return Share::Caller(lane.caller_address());
+        }
+        let purse = self.limits.prices.and_then(|_| self.purse(&lane.object, &lane.caller_address(), lane.payer));
+        match purse {
+            Some(Purse { holder, role: Role::Guest, .. }) => Share::Guests(holder),
+            Some(Purse { holder, .. }) => Share::Members(holder),
+            None => Share::Members(lane.object),
+        }
+    }
+
+    /// Why the payer of a lane cannot cover every operation at a time, if that is so.
+    pub(crate) fn unpaid(&self, lane: &LaneId, time_us: u64) -> Option<Unpaid> {
+        self.limits.prices?;
+        let purse = self.purse(&lane.object, &lane.caller_address(), lane.payer)?;
+        let (allowance, shortage) = purse.allowance(&self.states, time_us);
+        let wait_us = || purse.ready_us(&self.states).map(|ready_us| ready_us.saturating_sub(time_us));
+        (allowance < CALL_GAS).then(|| Unpaid { shortage, wait_us: wait_us() })
+    }
+
+    /// The call as it is if the tab of its item covers it, and otherwise as a failure.
+    pub(super) fn paid_for(&self, called: Called, done: &Done) -> Called {
+        match &done.tab {
+            Some(tab) => tab.admit(&self.states, called),
+            None => called,
+        }
+    }
+
+    /// Takes what an item has cost beyond its prepaid gas from its purse, unless that had nothing for it.
+    pub(super) fn charge(&mut self, tab: &Tab, gas: u64, done: &mut Done) {
+        let owed = gas.saturating_sub(tab.prepaid);
+        if owed > 0 && tab.allowance > 0 {
+            self.spend(&tab.purse, owed, done);
+        }
+    }
+
+    fn spend(&mut self, purse: &Purse, gas: u64, done: &mut Done) {
+        let (changes, taken) = purse.spend(&self.states, gas, self.time_us());
+        done.changed.extend(self.apply(changes));
+        done.gas = done.gas.saturating_add(taken);
+    }
+
+    /// Gives their turns back to the objects that have waited for the gas of `holder`. The refill pays for that, so a tiny one cannot
+    /// cost the holder more than it has brought.
+    pub(super) fn wake(&mut self, holder: &Address, refill: u64, done: &mut Done) {
+        let affordable = usize::try_from(refill.min(self.gas(holder).balance) / WAKE_GAS).unwrap_or(usize::MAX);
+        let sleepers = queue::sleepers(&self.states, holder).filter(|sleeper| sleeper != holder);
+        for sleeper in sleepers.take(affordable).collect::<Vec<_>>() {
+            self.spend(&Purse::own(*holder), WAKE_GAS, done);
+            done.fuel = done.fuel.saturating_add(WAKE_FUEL);
+            self.queues(done).keep_turn(&sleeper);
+        }
+    }
+
+    /// Takes the price of the gas that an entry has spent from the registry's balance. The cut pays it to the fee account.
+    pub(super) fn collect(&mut self, done: &mut Done) {
+        let Some(prices) = self.limits.prices.filter(|_| done.gas > 0) else { return };
+        let fraction: u128 = size::value(self.states.get(&fraction_key()));
+        let owed = u128::from(done.gas).saturating_mul(prices.fee.0.into()).saturating_add(fraction);
+        const UNIT: u128 = FEE_GAS as u128;
+        let fees = Amount(u64::try_from(owed / UNIT).expect("the gas was bought with money"));
+        done.changed.extend(self.apply(Changes::from([(fraction_key(), size::row(&(owed % UNIT)))])));
+        let registry = self.registry;
+        self.queues(done).count(&registry, |counters| {
+            counters.balance = counters.balance.checked_sub(fees).expect("the registry holds the price of all gas");
+        });
+        done.gas_fees = fees;
+    }
+}

@@ -1,0 +1,107 @@
+//! The registry's work on gas: it sells gas, moves it between holders, buys it back, and records an object's rates.
+//!
+//! The price of all gas that has not been spent is part of the registry's balance.
+
+use super::call::{Call, WRITE_FUEL};
+use super::failure::refuse;
+use super::gas::{self, Debt, Gas, gas_key, member_key};
+use super::queue::Request;
+use super::size;
+use smt_types::gas::{CALL_GAS, FEE_GAS, LEAST_GAS, Rates};
+use smt_types::operation::Failure;
+use smt_types::{Address, Amount, Canonical, Prices};
+
+fn too_much() -> Failure {
+    refuse("too_much", "no balance can hold so much gas")
+}
+
+impl Call {
+    /// The holder of the gas that a key or an object uses.
+    pub(super) fn gas_holder(&self, address: &Address) -> Address {
+        gas::sponsor(&self.context.registry, self.states(), address).0
+    }
+
+    /// Buys gas for `holder` with an amount that the caller has paid.
+    pub(super) fn buy_gas(&mut self, prices: &Prices, holder: &Address, amount: Amount) -> Result<(), Failure> {
+        self.refill(holder, prices.gas_for(amount).ok_or_else(too_much)?)
+    }
+
+    /// Moves gas from the caller's balance to that of `holder`. The caller keeps enough for any call, or two keys could pass
+    /// their gas back and forth for free.
+    pub(super) fn give_gas(&mut self, holder: &Address, gas: u64) -> Result<(), Failure> {
+        let key = gas_key(&self.context.caller);
+        let own: Gas = self.tallied(&key)?;
+        let short = || {
+            refuse(
+                "too_little",
+                format!("this takes {gas} gas, and the caller has {} and must keep {CALL_GAS}", own.balance),
+            )
+        };
+        let balance = own.balance.checked_sub(gas).filter(|left| *left >= CALL_GAS).ok_or_else(short)?;
+        self.set_row(key, size::row(&Gas { balance, ..own }))?;
+        self.refill(holder, gas)
+    }
+
+    fn refill(&mut self, holder: &Address, gas: u64) -> Result<(), Failure> {
+        let holder = self.gas_holder(holder);
+        let row = self.tallied::<Gas>(&gas_key(&holder))?.refilled(gas).ok_or_else(too_much)?;
+        if row.balance < LEAST_GAS {
+            let fees = LEAST_GAS / FEE_GAS;
+            return Err(refuse(
+                "too_little",
+                format!("a refill must leave at least {LEAST_GAS} gas, the price of {fees} fees"),
+            ));
+        }
+        self.requests.extend(holder.is_object().then_some((holder, Request::Wake(gas))));
+        self.set_row(gas_key(&holder), size::row(&row))
+    }
+
+    /// Gives up all gas of `holder`, and pays its price to the caller. Returns what the caller gets.
+    pub(super) fn release_gas(&mut self, prices: &Prices, holder: &Address) -> Result<Amount, Failure> {
+        let row: Gas = self.tallied(&gas_key(holder))?;
+        let price = u128::from(row.balance).saturating_mul(prices.fee.0.into()).checked_div(FEE_GAS.into());
+        let price = Amount(price.and_then(|price| price.try_into().ok()).ok_or_else(too_much)?);
+        if price <= prices.fee {
+            return Err(refuse("too_little", "the gas is not worth the fee of its payment"));
+        }
+        self.set_row(gas_key(holder), size::row(&Gas { balance: 0, kept: 0, ..row }))?;
+        self.pay_out(prices, price, "gas: released")
+    }
+
+    /// Sets what an object spends on its callers.
+    pub(super) fn set_rates(&mut self, object: &Address, is_sealed: bool, rates: Rates) -> Result<(), Failure> {
+        let holder = self.gas_holder(object);
+        if holder != *object {
+            return Err(refuse(
+                "not_sponsor",
+                "this object uses the gas and the rates of the object that has created it",
+            ));
+        }
+        let row: Gas = self.tallied(&gas_key(object))?;
+        let changes = [(row.rates.member, rates.member), (row.rates.guests, rates.guests)];
+        if is_sealed && changes.iter().any(|(old, new)| new < old) {
+            return Err(refuse("sealed", "the object is sealed, so its rates can only rise"));
+        }
+        // Only a rate of 0 has put other objects to sleep.
+        let has_begun = changes.iter().any(|(old, new)| *old == 0 && *new > 0);
+        self.requests.push((holder, Request::Wake(if has_begun { CALL_GAS } else { 0 })));
+        self.set_row(gas_key(object), size::row(&Gas { rates, ..row }))
+    }
+
+    /// In a program's call: the gas that its object can use.
+    pub(super) fn gas_left(&mut self) -> Result<u64, Failure> {
+        let key = gas_key(&self.gas_holder(&self.context.object));
+        self.reads.push((key.to_vec(), key.to_vec()));
+        Ok(self.tallied::<Gas>(&key)?.balance)
+    }
+
+    /// In a program's call: names a member of its object, or dismisses one. Naming a member again does not renew its rate.
+    pub(super) fn name_member(&mut self, member: &Address, is_member: bool) -> Result<(), Failure> {
+        self.act(WRITE_FUEL, size_of::<Address>())?;
+        let key = member_key(&self.context.object, member);
+        if self.get(&key).is_some() != is_member {
+            self.changes.insert(key, is_member.then(|| Debt::default().to_bytes().into()));
+        }
+        Ok(())
+    }
+}

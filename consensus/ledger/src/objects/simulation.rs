@@ -1,0 +1,59 @@
+//! Tries a call on a copy of the live state, to tell a client or a gateway what it would answer and cost.
+
+use super::call::{Call, Context};
+use super::live::{Done, LiveObjects};
+use super::tab::postage;
+use super::usage;
+use smt_consensus::budget::{Cost, ITEM_BYTES};
+use smt_types::operation::Outcome;
+use smt_types::{Address, Domain, hash};
+
+/// The bytes of the two rows of a new lane.
+const LANE_BYTES: u64 = 1_450;
+
+/// A call that is to be tried.
+#[derive(Clone, Copy, Debug)]
+pub struct Attempt<'a> {
+    /// The object.
+    pub object: Address,
+    /// Who would sign it.
+    pub caller: Address,
+    /// The method's id.
+    pub method: u32,
+    /// Its arguments.
+    pub arguments: &'a [u8],
+    /// The most fuel that it may use.
+    pub fuel: u64,
+}
+
+/// What a call would do if it ran next.
+#[derive(Debug)]
+pub struct Simulated {
+    /// Its answer or failure. A program that uses its seed may do something else when the call really runs.
+    pub outcome: Outcome,
+    /// The fuel that it needs.
+    pub fuel: u64,
+    /// The gas that it would cost as the first operation of a lane, on a network with prices. Later ones cost a little less.
+    pub gas: u64,
+}
+
+impl LiveObjects {
+    /// Tries a call at a time, whether or not anybody can pay for it. It changes nothing. `None` if there is no such object.
+    #[must_use]
+    pub fn simulate(&self, attempt: Attempt<'_>, time_us: u64) -> Option<Simulated> {
+        let Attempt { object, caller, method, arguments, fuel } = attempt;
+        let (ordinal, time_us) = (self.last_ordinal().saturating_add(1), time_us.max(self.time_us()));
+        let seed = hash::hash_of(Domain::OperationSeed, &(ordinal, time_us));
+        let context = Context { object, caller, behalf: caller, ordinal, time_us, seed, ..Context::default() };
+        let mut called =
+            self.has(&object).then(|| self.run_method(Call::new(context, &self.states, fuel), method, arguments))?;
+
+        let (mut copy, mut done) = (self.clone(), Done::default());
+        copy.commit(&mut called, &mut done);
+        let listed = ITEM_BYTES.saturating_add(u64::try_from(arguments.len()).unwrap_or(u64::MAX));
+        let stored = usage::of_rows(&copy.states, &done.changed, self.states.len());
+        let bytes = [listed, LANE_BYTES, stored].into_iter().fold(usage::of_call(&called), u64::saturating_add);
+        let gas = Cost { fuel: done.fuel, bytes }.gas().saturating_add(postage(&called));
+        Some(Simulated { outcome: called.outcome, fuel: called.fuel, gas })
+    }
+}

@@ -1,0 +1,72 @@
+//! Gas balances, and what a call would cost.
+
+use crate::error::RpcError;
+use crate::wire::{AddressText, Decimal, HexBytes};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// Reply of `smt_getGas`. On a network without prices, the balance is always 0 and nothing needs it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct GasInfo {
+    /// Address of the object or key.
+    pub address: AddressText,
+    /// Whose balance and rates these are. That is the address itself, unless it is an object that uses the gas of its first ancestor.
+    pub sponsor: AddressText,
+    /// The gas that is left.
+    pub balance: Decimal<u64>,
+    /// Guests cannot take the balance below this.
+    pub kept: Decimal<u64>,
+    /// The gas that an object spends on each member in a second, at most. 0 for a key.
+    pub member_rate: Decimal<u64>,
+    /// The same for all its guests together.
+    pub guests_rate: Decimal<u64>,
+    /// The most that a guest's call may cost now. Guests' calls are accepted only while this is at least 64,000,000.
+    pub guests_allowance: Decimal<u64>,
+    /// Whether some of the object's scheduled calls wait for a refill.
+    pub waits_for_gas: bool,
+}
+
+/// Request of `smt_simulate`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SimulateQuery {
+    /// Address of the object.
+    pub object: AddressText,
+    /// Id of the method.
+    pub method: u32,
+    /// The arguments: a CBOR array of at most 65,536 bytes.
+    pub arguments: HexBytes,
+    /// The most fuel that the call may use. Default: the most that any call can have.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fuel: Option<Decimal<u64>>,
+}
+
+/// Reply of `smt_simulate`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Simulation {
+    /// The method's return value in CBOR, if the call would succeed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub answer: Option<HexBytes>,
+    /// The error, if it would fail.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<RpcError>,
+    /// The fuel that it has used.
+    pub fuel: Decimal<u64>,
+    /// The gas that it would cost on a network with prices, as the first operation of a lane. Later ones cost a little less.
+    pub gas: Decimal<u64>,
+    /// What that gas costs in base units, rounded up. Absent on a network without prices.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub price: Option<Decimal<u64>>,
+    /// The state includes all operations up to this ordinal.
+    pub ordinal: Decimal<u64>,
+}
+
+/// Whose gas pays for an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Payer {
+    /// The object sponsors the call. Records leave this value out.
+    Object,
+    /// The caller pays with the gas of its key.
+    Caller,
+}

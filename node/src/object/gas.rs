@@ -1,0 +1,165 @@
+//! The gas of objects and keys: what is left, how far it goes, and `object sponsor`.
+
+use super::cli::Sponsor;
+use super::operate::Signing;
+use super::purchase::{gas_for, provide_gas};
+use super::registry::{bytes, call, check_owner};
+use super::session::{Known, Session, usage};
+use serde_json::{Value, json};
+use smt_api::methods;
+use smt_api::schema::{GasInfo, OperationsQuery};
+use smt_api::wire::Decimal;
+use smt_base::output::{Failure, Report, lines, say};
+use smt_ledger::objects::RegistryMethod;
+use smt_types::gas::{CALL_GAS, FEE_GAS, Rates};
+use smt_types::{Address, Amount};
+use std::collections::BTreeMap;
+
+/// The gas of a new object, unless the user names an amount. It costs 2,000 fees, a tenth of what a faucet pays by default.
+const FIRST_GAS: u64 = 2_000 * FEE_GAS;
+
+/// What a call is assumed to cost until an object has had some. It is about a message in a chat.
+const SIMPLE_CALL_GAS: u64 = 100_000;
+
+/// Lines for people, each with its label.
+type Lines = Vec<(&'static str, String)>;
+
+/// The gas of a new object, for the amount that the user has named.
+pub(super) fn first(session: &Session, amount: Option<Amount>) -> Result<u64, Failure> {
+    match session.prices().map(|_| amount) {
+        None | Some(Some(Amount::ZERO)) => Ok(0),
+        Some(None) => Ok(FIRST_GAS),
+        Some(Some(amount)) => gas_for(session, amount, 0),
+    }
+}
+
+/// Gas with its price, for people.
+pub(super) fn priced(session: &Session, gas: u64) -> String {
+    let price = session.price_of_gas(gas).map(|price| format!(", worth {price}")).unwrap_or_default();
+    format!("{gas} gas{price}")
+}
+
+/// Lines with their labels in a column.
+pub(super) fn labelled(all: impl IntoIterator<Item = (&'static str, String)>) -> String {
+    lines(all.into_iter().map(|(label, text)| format!("{label:8} {text}")))
+}
+
+/// The gas that an object has, and the calls that it pays for. Empty without prices, or if the node does not answer.
+pub(super) fn summary(session: &Session, object: &Address) -> (Lines, Value) {
+    let known = session.prices().and_then(|_| session.find(&session.show(object)).ok());
+    let (mut lines, json) = known.and_then(|known| describe(session, object, Some(&known)).ok()).unwrap_or_default();
+    lines.truncate(2);
+    (lines, json)
+}
+
+/// What `object show` prints about gas, on a network with prices. `object` is `None` for a key.
+pub(super) fn describe(session: &Session, holder: &Address, object: Option<&Known>) -> Result<(Lines, Value), Failure> {
+    let info = session.gas(holder)?;
+    let mut lines = vec![("funds", priced(session, info.balance.0))];
+    let Some(object) = object else { return Ok((lines, json!(info))) };
+    let costs = recent_costs(session, object);
+    let each = average(&costs.values().flatten().copied().collect::<Vec<_>>()).unwrap_or(SIMPLE_CALL_GAS);
+    let [members, guests] = calls_left(&info, each);
+    if *holder == session.registry_for(holder) {
+        lines.clear();
+    } else {
+        lines.extend([
+            ("calls", format!("about {members} by members, or {guests} by guests, at {each} gas each")),
+            ("kept", format!("{} gas, which guests cannot spend", info.kept.0.min(info.balance.0))),
+            ("rates", rates_text(Rates { member: info.member_rate.0, guests: info.guests_rate.0 })),
+        ]);
+    }
+    if info.sponsor != info.address {
+        lines.push(("sponsor", format!("{}, whose gas and rates these are", info.sponsor.0)));
+    }
+    if info.waits_for_gas {
+        lines.push(("waiting", "scheduled calls wait for gas; `object fund --gas` buys more".to_owned()));
+    }
+    let mut methods = BTreeMap::new();
+    for (method, all) in costs {
+        let (name, gas) = (object.method_name(method), average(&all).unwrap_or(0));
+        lines.push(("cost", format!("`{name}`: {} (the average of the last {})", priced(session, gas), all.len())));
+        methods.insert(name, Decimal(gas));
+    }
+    let mut json = json!(info);
+    if let Some(fields) = json.as_object_mut() {
+        fields.insert("calls".into(), json!({ "members": Decimal(members), "guests": Decimal(guests) }));
+        fields.insert("methods".into(), json!(methods));
+    }
+    Ok((lines, json))
+}
+
+/// The gas of the successful calls among an object's newest operations, by method. A closed network shows those only to the owner.
+fn recent_costs(session: &Session, object: &Known) -> BTreeMap<u32, Vec<u64>> {
+    let before = Some(Decimal(u64::MAX));
+    let query = OperationsQuery { object: session.show(&object.address).into(), from: None, before, limit: None };
+    let records = session.remote.call::<methods::GetOperations>(&query).map(|page| page.operations);
+    let mut costs: BTreeMap<u32, Vec<u64>> = BTreeMap::new();
+    for record in records.unwrap_or_default() {
+        // A reply may have no method.
+        if let Some(gas) = record.gas.filter(|_| record.method != 0 && record.error.is_none()) {
+            costs.entry(record.method).or_default().push(gas.0);
+        }
+    }
+    costs
+}
+
+fn average(all: &[u64]) -> Option<u64> {
+    all.iter().copied().fold(0, u64::saturating_add).checked_div(all.len() as u64)
+}
+
+/// How many calls of `each` gas an object can still accept from members, and how many from guests, rounded down to two digits.
+fn calls_left(info: &GasInfo, each: u64) -> [u64; 2] {
+    [(info.member_rate.0, 0), (info.guests_rate.0, info.kept.0)].map(|(rate, kept)| {
+        let spare = info.balance.0.saturating_sub(kept).checked_sub(CALL_GAS).filter(|_| rate > 0);
+        let count = spare.and_then(|spare| spare.checked_div(each)).map_or(0, |count| count.saturating_add(1));
+        let step = 10u64.saturating_pow(count.checked_ilog10().unwrap_or(0).saturating_sub(1));
+        count.saturating_sub(count.checked_rem(step).unwrap_or(0))
+    })
+}
+
+fn rates_text(Rates { member, guests }: Rates) -> String {
+    format!("{member} gas a second for each member, and {guests} for all guests together")
+}
+
+pub(super) fn sponsor(session: &Session, signer: &Signing, flags: &Sponsor) -> Result<Report, Failure> {
+    session.need_prices()?;
+    let object = session.find(&flags.object)?;
+    if object.info.program.is_none() {
+        return Err(usage("a built-in object has fixed rates"));
+    }
+    check_owner(session, signer, &object)?;
+    session.check_shard(&object.address)?;
+    let old = session.gas(&object.address)?;
+    let rates =
+        Rates { member: flags.member.unwrap_or(old.member_rate.0), guests: flags.guests.unwrap_or(old.guests_rate.0) };
+    let text = rates_text(rates);
+    let question = format!("The object is sealed, so its rates can never be lowered. Let it spend {text}?");
+    provide_gas(session, signer, (object.info.sealed.then_some(question.as_str()), flags.yes))?;
+    set_rates(session, signer, &object.address, rates)?;
+    let json = json!({ "member_rate": Decimal(rates.member), "guests_rate": Decimal(rates.guests) });
+    Ok(Report::new(format!("the object spends at most {text}"), json))
+}
+
+/// Sets what an object spends on its callers, on a network with prices.
+pub(super) fn set_rates(session: &Session, signer: &Signing, object: &Address, rates: Rates) -> Result<(), Failure> {
+    if session.prices().is_some() {
+        call(session, signer, RegistryMethod::SetRates, &(bytes(&object.0), rates.member, rates.guests))?;
+    }
+    Ok(())
+}
+
+/// Whether a key or an object has enough gas of its own to be worth the fees of getting it back.
+pub(super) fn is_worth_releasing(session: &Session, holder: &Address) -> Result<bool, Failure> {
+    let is_worth = |info: GasInfo| info.sponsor == info.address && info.balance.0 > 2 * FEE_GAS;
+    session.prices().map_or(Ok(false), |_| session.gas(holder).map(is_worth))
+}
+
+/// Warns before a seal or a hand-over that ends an object's use of its creator's gas.
+pub(super) fn warn_if_shared(session: &Session, object: &Address) -> Result<(), Failure> {
+    let GasInfo { address, sponsor, .. } = session.gas(object)?;
+    if sponsor != address {
+        say(&format!("The object uses the gas of {}. Afterwards it needs its own: `object fund --gas`.", sponsor.0));
+    }
+    Ok(())
+}

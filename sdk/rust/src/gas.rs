@@ -1,0 +1,75 @@
+//! Reads a balance of gas, and tells what a call would cost (`docs/build/gas.md`).
+
+use crate::call::check_length;
+use crate::connection::{Link, PATIENCE};
+use crate::data::{arguments, decode};
+use crate::error::{field, optional_field};
+use crate::operation::read_answer;
+use crate::{Address, Connection, Data, Result, SharedObject};
+use serde_json::{Value, json};
+use std::sync::Arc;
+
+/// The gas that a key or an object can use, according to the endpoint.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Gas {
+    /// Whose gas it is: the address itself, or the object that has created it.
+    pub sponsor: Address,
+    /// What is left.
+    pub balance: u64,
+    /// The part of the balance that guests cannot use.
+    pub kept: u64,
+    /// How much gas a second the sponsor spends on each member.
+    pub member_rate: u64,
+    /// How much it spends on all guests together.
+    pub guests_rate: u64,
+}
+
+/// What a call would do if it ran now, according to the endpoint.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Simulation<T> {
+    /// Its answer, or why it would fail.
+    pub answer: Result<T>,
+    /// The fuel that it would use.
+    pub fuel: u64,
+    /// The gas that it would cost on a network with prices.
+    pub gas: u64,
+    /// The price of that gas in base units; 0 without prices.
+    pub price: u64,
+}
+
+impl Connection {
+    /// The gas of an object, or that of a key in the endpoint's shard.
+    pub async fn gas(&self, address: Address) -> Result<Gas> {
+        let read = |reply: Value| {
+            let [balance, kept, member, guests] =
+                ["balance", "kept", "member_rate", "guests_rate"].map(|name| field(&reply, name));
+            let sponsor = field(&reply, "sponsor")?;
+            Ok(Gas { sponsor, balance: balance?, kept: kept?, member_rate: member?, guests_rate: guests? })
+        };
+        self.fetch("smt_getGas", &json!({ "address": address.to_string() }), read).await
+    }
+}
+
+impl SharedObject {
+    /// Tries a call of [`change`](Self::change) as the client's signer, which logs in for it. This changes nothing and costs nothing.
+    pub async fn simulate<T: Data>(&self, method: u32, values: &[&dyn Data]) -> Result<Simulation<T>> {
+        let prefix = self.address.prefix();
+        let Simulation { answer, fuel, gas, price } = self.simulate_cbor(method, &arguments(values, prefix)?).await?;
+        Ok(Simulation { answer: answer.and_then(|answer| decode(&answer, prefix)), fuel, gas, price })
+    }
+
+    /// Like [`simulate`](Self::simulate), with arguments and answer in CBOR.
+    pub async fn simulate_cbor(&self, method: u32, arguments: &[u8]) -> Result<Simulation<Vec<u8>>> {
+        let arguments = hex::encode(check_length(arguments)?);
+        let params = &json!({ "object": self.address.to_string(), "method": method, "arguments": arguments });
+        let send = |link: Arc<Link>, login| async move { link.socket.call("smt_simulate", params, login).await };
+        let attempt = || async {
+            let reply = self.connection.logged_in(true, send).await?;
+            let (answer, price) = (read_answer(&reply)?, optional_field(&reply, "price")?.unwrap_or(0));
+            Ok(Simulation { answer, fuel: field(&reply, "fuel")?, gas: field(&reply, "gas")?, price })
+        };
+        self.connection.repeat(self.connection.deadline(PATIENCE), attempt).await
+    }
+}
