@@ -129,7 +129,7 @@ pub use queue::Failing;
 pub use records::{PART_BYTES, object_key, program_cost};
 pub use registry::{MAX_REGISTRY_FUEL, RegistryMethod};
 pub use rehearsal::{Rehearsal, program_hash, rehearse};
-pub use simulation::{Attempt, Simulated};
+pub use simulation::{Attempt, Simulated, Writes};
 pub use size::{OBJECT_BYTES, Quota, Usage, compiled_cost, row_cost, units_for};
 pub use smt_types::proof::{trie_key, value_digest};
 pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};

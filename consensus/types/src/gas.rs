@@ -60,7 +60,7 @@ pub struct Rates {
 }
 
 impl Default for Rates {
-    /// About ten simple calls a second for each member, and forty for all guests.
+    /// About five messages of a chat a second for each member, and twenty for all guests.
     fn default() -> Rates {
         Rates { member: 1_000_000, guests: 4_000_000 }
     }

@@ -27,7 +27,7 @@ use smt_replica::peers::forwarded::{Evaluation, Evaluations, Getter, Getters};
 use smt_types::address::Hrp;
 use smt_types::log::{ordinal, position_of};
 use smt_types::{Address, Domain, Epoch, OperationId, Payer, Seq, SignedOperation};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// How long a read waits for an operation that this replica lacks.
@@ -35,6 +35,10 @@ const BEHIND: Duration = Duration::from_secs(1);
 
 /// How long a read waits for a quorum to confirm that it is the newest.
 const CONFIRM: Duration = Duration::from_secs(10);
+
+/// A replica confirms its state for refusals about once in this time, after a burst of so many confirmations.
+const REFUSALS_PAUSE: Duration = Duration::from_millis(500);
+const REFUSALS_BURST: u32 = 16;
 
 /// Most changed keys that a connection's task looks through to validate a cached answer. More are left to the threads for getters.
 const CHECKED_AT_ONCE: usize = 512;
@@ -54,12 +58,15 @@ pub(crate) struct Objects {
     admission: Admission,
     pub(crate) cache: Arc<Cache>,
     replay_lock: tokio::sync::Mutex<()>,
+    /// When a whole burst of confirmations for refusals is available again.
+    refusals_rested: Mutex<Instant>,
 }
 
 impl Objects {
     pub(crate) fn new(node: Node, paths: Arc<Paths>) -> Objects {
         let admission = Admission::new(node.clone());
-        Objects { node, paths, admission, cache: Arc::default(), replay_lock: tokio::sync::Mutex::default() }
+        let (replay_lock, refusals_rested) = (tokio::sync::Mutex::default(), Mutex::new(Instant::now()));
+        Objects { node, paths, admission, cache: Arc::default(), replay_lock, refusals_rested }
     }
 
     /// Submits an operation on an object of this shard, and waits until it has run or the deadline has come.
@@ -78,10 +85,10 @@ impl Objects {
             return Err(error);
         }
         let outcome = async {
-            match self.admission.submit(&signed).await {
+            match self.admission.submit(signed.clone()).await {
                 Err(rejected) if rejected.needs_confirmation() => {
-                    self.confirm().await?;
-                    self.admission.submit(&signed).await
+                    self.confirm_refusal().await?;
+                    self.admission.submit(signed.clone()).await
                 }
                 outcome => outcome,
             }
@@ -419,10 +426,26 @@ impl Objects {
         }
         // A follower has no place in the log, and takes what it has for the truth.
         if !self.node.id().is_follower() {
-            self.confirm().await?;
+            self.confirm_refusal().await?;
         }
         let known = self.node.handle.live_objects()?;
         if known.has(object) { Ok(known) } else { Err(unordered(&Unordered::UnknownObject)) }
+    }
+
+    /// Confirms the state before a request is refused for good. Nobody pays for the entry of the log that this takes. So under a flood, the
+    /// refusals wait for a common moment, and share their confirmation.
+    async fn confirm_refusal(&self) -> Result<(), RpcError> {
+        let wait = {
+            let (mut rested, now) = (crate::lock(&self.refusals_rested), Instant::now());
+            let ahead = rested.saturating_duration_since(now);
+            let wait = ahead.saturating_sub(REFUSALS_PAUSE.saturating_mul(REFUSALS_BURST));
+            if wait.is_zero() {
+                *rested = now.checked_add(ahead.saturating_add(REFUSALS_PAUSE)).unwrap_or(now);
+            }
+            wait
+        };
+        tokio::time::sleep(wait).await;
+        self.confirm().await
     }
 
     /// Waits until this replica has run everything that was answered to anybody before.

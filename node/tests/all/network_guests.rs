@@ -114,6 +114,8 @@ fn a_sponsor_pays_only_for_guests_calls_that_pass_their_trial() {
         assert_eq!(refusal(endpoint.operate(&guest.sign("get", &json!(["n"])))).kind, ErrorKind::NoGas);
         let forged = SignedOperation { signature: first.signature, ..guest.sign("99", &json!([])) };
         assert_eq!(refusal(endpoint.operate(&forged)).kind, ErrorKind::BadSignature);
+        let tight = Operation { fuel: forecast.fuel.0, ..first.operation.clone() }.sign(&guest.key);
+        assert!(refusal(endpoint.operate(&tight)).message.contains("twice the fuel"));
     }
     let done = following.operate(&first).unwrap();
     assert_eq!((from_cbor(&done.answer), done.guest), (json!(1), Some(true)));
@@ -192,6 +194,33 @@ fn a_stranger_gets_only_a_share_of_the_guests_rate_and_a_waiting_call_keeps_its_
     assert_eq!(kind(&socket.next()), "timeout");
     signal(Signal::CONT);
     eventually("the call runs", LONG, || at.operate(&waiting));
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn a_sponsor_does_not_pay_for_the_copies_of_a_call_that_succeeds_only_once() {
+    const COPIES: u64 = 40;
+    let _turn = turn();
+    let (_home, mut network, net) = priced();
+    let (at, guest) = (&net.endpoints[0], Caller::new(&net.endpoints[0], Rng(1).key()));
+    buy(&net, at, 0, &guest.object);
+
+    // Without a quorum, all copies are tried before the first one runs. The sum overflows from the second on.
+    let mut signal = |signal| network.running.values_mut().skip(1).for_each(|other| other.process.signal(signal));
+    let mut socket = Socket::open(at.client.url());
+    signal(Signal::STOP);
+    for lane in 0..COPIES {
+        let copy = Caller { lane, ..guest.clone() }.sign("add", &json!(["n", i64::MAX]));
+        send(&mut socket, lane, &copy, LONG_MS);
+    }
+    assert_eq!(socket.within(Duration::from_millis(700)), None);
+    signal(Signal::CONT);
+
+    let replies: Vec<Value> = (0..COPIES).map(|_| socket.next()).collect();
+    let tried = replies.iter().filter(|reply| reply["error"]["data"]["details"]["tried"] == "true").count();
+    let ran = replies.iter().filter(|reply| kind(reply) == "none").count();
+    // A client's trials run on up to three threads at once.
+    assert!(ran == 1 && tried as u64 >= COPIES - 3, "{replies:?}");
 }
 
 #[test]

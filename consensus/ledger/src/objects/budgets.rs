@@ -1,10 +1,10 @@
 //! The rates of the shard's buckets. Once its operators have changed them, they are in a row under the address of zeros, with the key `r`.
 
-use super::state::{Bytes, States, decode};
+use super::state::{Bytes, States, decode, ledger_key};
 use smt_types::{Budgets, Limits};
 
 pub(super) fn key() -> Bytes {
-    [&[0; 32][..], b"r"].concat().into()
+    ledger_key(b'r', &[])
 }
 
 /// The budgets in `states`, on a network whose genesis has these limits.

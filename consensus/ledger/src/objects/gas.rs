@@ -11,7 +11,7 @@
 use super::instance::Instance;
 use super::records;
 use super::size;
-use super::state::{Bytes, Changes, MEMBERS, States, decode};
+use super::state::{Bytes, Changes, MEMBERS, States, decode, ledger_key};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::planted::{Bug, planted};
 use smt_types::gas::{BURST_SECONDS, CALL_GAS, Rates, Role, Shortage};
@@ -61,11 +61,11 @@ impl Debt {
 }
 
 pub(super) fn gas_key(holder: &Address) -> Bytes {
-    [&[0; 32][..], b"g", &holder.0].concat().into()
+    ledger_key(b'g', &[&holder.0])
 }
 
 pub(super) fn fraction_key() -> Bytes {
-    [&[0; 32][..], b"g"].concat().into()
+    ledger_key(b'g', &[])
 }
 
 pub(super) fn member_key(object: &Address, member: &Address) -> Bytes {
@@ -81,10 +81,18 @@ pub(super) fn get(states: &States, holder: &Address) -> Gas {
 /// An object that another has created uses the gas of its first ancestor, while both have the same owner and both or neither are sealed.
 /// Otherwise the owner of one could drain or starve the other.
 pub(super) fn sponsor(registry: &Address, states: &States, object: &Address) -> (Address, Option<Instance>) {
-    let own = records::instance(registry, states, object);
+    sponsor_among(|object| records::instance(registry, states, object), object)
+}
+
+/// The same with another source of records, such as a call that has created objects.
+pub(super) fn sponsor_among(
+    instance: impl Fn(&Address) -> Option<Instance>,
+    object: &Address,
+) -> (Address, Option<Instance>) {
+    let own = instance(object);
     let inherited = own.as_ref().and_then(|own| {
         let address = own.ancestor?;
-        let ancestor = records::instance(registry, states, &address).filter(|ancestor| !ancestor.is_removed())?;
+        let ancestor = instance(&address).filter(|ancestor| !ancestor.is_removed())?;
         let is_trusted = ancestor.owner == own.owner && ancestor.is_sealed == own.is_sealed;
         is_trusted.then_some((address, Some(ancestor)))
     });

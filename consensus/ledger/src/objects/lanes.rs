@@ -10,7 +10,7 @@
 //! | `l`, object, caller's key, lane | [`Row`] |
 //! | `x`, the row's time (big endian), object, caller's key, lane | none: the lanes in the order in which they end |
 
-use super::state::{Bytes, Changes, States, decode};
+use super::state::{Bytes, Changes, States, decode, ledger_key};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::planted::{Bug, planted};
 use smt_types::log::MAX_ENTRY_ITEMS;
@@ -32,11 +32,11 @@ pub(super) struct Row {
 
 /// `lane`: the bytes of a [`LaneId`].
 fn row_key(lane: &[u8]) -> Bytes {
-    [&[0; 32][..], b"l", lane].concat().into()
+    ledger_key(b'l', &[lane])
 }
 
 fn index_key(until_us: u64, lane: &[u8]) -> Bytes {
-    [&[0; 32][..], b"x", &until_us.to_be_bytes(), lane].concat().into()
+    ledger_key(b'x', &[&until_us.to_be_bytes(), lane])
 }
 
 fn stored(states: &States, lane: &[u8]) -> Option<Row> {

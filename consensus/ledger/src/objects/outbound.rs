@@ -5,7 +5,6 @@
 use super::bill::Expense;
 use super::call::{Call, Called, Context, READ_FUEL, Shard, WRITE_FUEL};
 use super::failure::{out_of_fuel, read_only, refuse};
-use super::gas;
 use super::pending::{self, Pending};
 use super::queue::{Counters, Head, Queued, Request, Source, counters_key};
 use super::state::decode;
@@ -256,7 +255,7 @@ impl Call {
     /// program must not act for whoever has called it.
     fn behalf_of(&self, nested: &NestedCall) -> Address {
         let Context { object, behalf, registry, fee, .. } = self.context;
-        let sponsor = |object| gas::sponsor(&registry, self.states(), object).0;
+        let sponsor = |object| self.gas_holder(object);
         let is_creating = [object, nested.object].contains(&registry);
         if fee == Amount::ZERO || is_creating || sponsor(&object) == sponsor(&nested.object) { behalf } else { object }
     }

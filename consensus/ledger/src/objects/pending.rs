@@ -4,7 +4,7 @@
 //! all the room that the reply will need, so no reply is ever refused.
 
 use super::size::{Charge, Usage, row_cost};
-use super::state::{Bytes, States, decode};
+use super::state::{Bytes, States, decode, ledger_key};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
 use smt_types::{Address, PaymentId, Seq};
@@ -32,12 +32,12 @@ pub struct Pending {
     pub failed: Option<(u32, u64, String)>,
 }
 
-fn prefix(object: &Address) -> Vec<u8> {
-    [&[0; 32][..], b"m", &object.0].concat()
+fn prefix(object: &Address) -> Bytes {
+    ledger_key(b'm', &[&object.0])
 }
 
 pub(super) fn key(object: &Address, number: Seq) -> Bytes {
-    [prefix(object), number.0.to_be_bytes().to_vec()].concat().into()
+    ledger_key(b'm', &[&object.0, &number.0.to_be_bytes()])
 }
 
 pub(super) fn get(states: &States, object: &Address, number: Seq) -> Option<Pending> {

@@ -27,7 +27,7 @@
 use super::gas::Purse;
 use super::pending::{self, Pending};
 use super::size::{self, Charge, Tally, Usage, row_cost};
-use super::state::{Bytes, Changes, States, apply, decode};
+use super::state::{Bytes, Changes, States, apply, decode, ledger_key};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::budget::Budget;
 use smt_consensus::ports::Task;
@@ -197,32 +197,28 @@ pub struct Failing {
     pub failure: Failure,
 }
 
-fn key(kind: u8, parts: &[&[u8]]) -> Bytes {
-    [&[0; 32][..], &[kind], &parts.concat()].concat().into()
-}
-
 pub(super) fn counters_key(object: &Address) -> Bytes {
-    key(b'c', &[&object.0])
+    ledger_key(b'c', &[&object.0])
 }
 
 pub(super) fn failing_key(object: &Address) -> Bytes {
-    key(b'e', &[&object.0])
+    ledger_key(b'e', &[&object.0])
 }
 
 fn queued_key(object: &Address, track: u8, time_us: u64, call: u64) -> Bytes {
-    key(b'q', &[&object.0, &[track], &time_us.to_be_bytes(), &call.to_be_bytes()])
+    ledger_key(b'q', &[&object.0, &[track], &time_us.to_be_bytes(), &call.to_be_bytes()])
 }
 
 fn scheduled_key(object: &Address, call: u64) -> Bytes {
-    key(b's', &[&object.0, &call.to_be_bytes()])
+    ledger_key(b's', &[&object.0, &call.to_be_bytes()])
 }
 
 fn waiting_key(object: &Address, time_us: u64, call: u64) -> Bytes {
-    key(b'w', &[&time_us.to_be_bytes(), &object.0, &call.to_be_bytes()])
+    ledger_key(b'w', &[&time_us.to_be_bytes(), &object.0, &call.to_be_bytes()])
 }
 
 fn arrival_key(epoch: Epoch, number: u64) -> Bytes {
-    key(b'a', &[&epoch.0.to_be_bytes(), &number.to_be_bytes()])
+    ledger_key(b'a', &[&epoch.0.to_be_bytes(), &number.to_be_bytes()])
 }
 
 /// A message or reply that a cut has brought.
@@ -245,18 +241,18 @@ pub(crate) fn arrivals(epoch: Epoch, time_us: u64, credits: &[Credit]) -> Change
 
 /// How many arrivals wait. Cost: reads their keys.
 pub(super) fn waiting(states: &States) -> usize {
-    states.with_prefix(key(b'a', &[])).count()
+    states.with_prefix(ledger_key(b'a', &[])).count()
 }
 
 /// The receiver of each message that has not run, whether it is an arrival or in a queue.
 pub(super) fn receivers(states: &States) -> impl Iterator<Item = Address> {
-    let arrived = rows::<Arrival>(states, key(b'a', &[])).filter(|arrival| !arrival.credit.is_reply());
+    let arrived = rows::<Arrival>(states, ledger_key(b'a', &[])).filter(|arrival| !arrival.credit.is_reply());
     arrived.map(|arrival| arrival.credit.payee).chain(messages(states).map(|(_, object, _)| object))
 }
 
 /// The messages in all queues, oldest first: the time of each, its receiver, and its number there.
 pub(super) fn messages(states: &States) -> impl Iterator<Item = (u64, Address, u64)> {
-    rows(states, key(b'w', &[]))
+    rows(states, ledger_key(b'w', &[]))
 }
 
 /// Those of them that have expired at `now_us`.
@@ -276,9 +272,10 @@ pub(super) fn queued(states: &States, object: &Address, head: &Head) -> Option<Q
 
 /// The calls of an object's queue in the order of their keys, from the beginning of a track on.
 fn calls_from<'a>(states: &'a States, object: &Address, track: u8) -> impl Iterator<Item = Head> + use<'a> {
-    let prefix = key(b'q', &[&object.0]);
-    let rows =
-        states.starting_at(&key(b'q', &[&object.0, &[track]])).take_while(move |(key, _)| key.starts_with(&prefix));
+    let prefix = ledger_key(b'q', &[&object.0]);
+    let rows = states
+        .starting_at(&ledger_key(b'q', &[&object.0, &[track]]))
+        .take_while(move |(key, _)| key.starts_with(&prefix));
     rows.filter_map(|(_, queued)| decode(queued.first_chunk::<HEAD_BYTES>()?))
 }
 
@@ -293,12 +290,12 @@ pub(super) fn purse(registry: &Address, states: &States, object: &Address, head:
     (head.track > 0).then(|| Purse::of(registry, states, object, &head.behalf).for_follow_up())
 }
 
-/// From when on a call is due and can be paid for. Fails with the sponsor whose refill it needs.
-pub(super) fn ready_us(registry: &Address, states: &States, object: &Address, head: &Head) -> Result<u64, Address> {
+/// From when on a call is due and can be paid for. `None` if it needs a refill.
+pub(super) fn ready_us(registry: &Address, states: &States, object: &Address, head: &Head) -> Option<u64> {
     // A call on behalf of somebody whose role has changed is due for moving to another track.
     match purse(registry, states, object, head).filter(|purse| !is_misplaced(head, purse)) {
-        Some(purse) => Ok(purse.ready_us(states).ok_or(purse.holder)?.max(head.time_us)),
-        None => Ok(head.time_us),
+        Some(purse) => Some(purse.ready_us(states)?.max(head.time_us)),
+        None => Some(head.time_us),
     }
 }
 
@@ -310,7 +307,7 @@ pub(super) fn is_misplaced(head: &Head, purse: &Purse) -> bool {
 pub(super) fn due(registry: &Address, states: &States, object: &Address, time_us: u64, limit: usize) -> Vec<u64> {
     let mut due = Vec::new();
     for head in heads(states, object) {
-        let Ok(ready_us) = ready_us(registry, states, object, &head) else { continue };
+        let Some(ready_us) = ready_us(registry, states, object, &head) else { continue };
         // A track that has had to wait for its rate will have to again.
         let count = if ready_us > head.time_us { 1 } else { limit };
         let track = calls_from(states, object, head.track).take_while(|next| next.track == head.track).take(count);
@@ -323,17 +320,17 @@ pub(super) fn due(registry: &Address, states: &States, object: &Address, time_us
 }
 
 pub(super) fn turn(states: &States, object: &Address) -> Turn {
-    size::value(states.get(&key(b'o', &[&object.0])))
+    size::value(states.get(&ledger_key(b'o', &[&object.0])))
 }
 
 /// The objects with scheduled calls that wait for a refill of `sponsor`.
 pub(super) fn sleepers<'a>(states: &'a States, sponsor: &Address) -> impl Iterator<Item = Address> + use<'a> {
-    rows(states, key(b'z', &[&sponsor.0]))
+    rows(states, ledger_key(b'z', &[&sponsor.0]))
 }
 
 /// The scheduled calls in an object's queue, soonest first. It does not read the payments and messages between them, which strangers can add.
 pub(super) fn scheduled(states: &States, object: &Address) -> impl Iterator<Item = Queued> {
-    let rows = states.with_prefix(key(b's', &[&object.0]));
+    let rows = states.with_prefix(ledger_key(b's', &[&object.0]));
     let calls =
         rows.filter_map(|(key, place)| Some((decode::<Place>(place)?.time_us, u64::from_be_bytes(*key.last_chunk()?))));
     let calls: std::collections::BTreeSet<_> = calls.collect();
@@ -356,7 +353,7 @@ pub(super) fn scheduled_us(states: &States, object: &Address, call: u64) -> Opti
 
 /// The methods of an object's scheduled calls.
 pub(super) fn scheduled_methods(states: &States, object: &Address) -> Vec<u32> {
-    rows::<Place>(states, key(b's', &[&object.0])).map(|place| place.method).collect()
+    rows::<Place>(states, ledger_key(b's', &[&object.0])).map(|place| place.method).collect()
 }
 
 pub(super) fn counters(states: &States, object: &Address) -> Counters {
@@ -365,21 +362,21 @@ pub(super) fn counters(states: &States, object: &Address) -> Counters {
 
 /// The time of the newest entry.
 pub(super) fn time_us(states: &States) -> u64 {
-    states.get(&key(b'n', &[])).and_then(decode).unwrap_or(0)
+    states.get(&ledger_key(b'n', &[])).and_then(decode).unwrap_or(0)
 }
 
 pub(super) fn budget(states: &States) -> Budget {
-    states.get(&key(b'f', &[])).and_then(decode).unwrap_or_default()
+    states.get(&ledger_key(b'f', &[])).and_then(decode).unwrap_or_default()
 }
 
 /// The oldest delivery, then the first calls of up to `limit` objects whose turn has come at `until_us`, in the order of their turns.
 pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterator<Item = Task> {
     let deliver = |Arrival { epoch, time_us, .. }| Task { time_us, item: Item::Deliver { epoch } };
     let expire = |(time_us, _, _)| Task { time_us, item: Item::Deliver { epoch: Epoch(0) } };
-    let delivery = rows(states, key(b'a', &[])).next().map(deliver);
+    let delivery = rows(states, ledger_key(b'a', &[])).next().map(deliver);
     let delivery = delivery.or_else(|| expired(states, until_us).next().map(expire));
-    let turns =
-        rows::<(u64, Address, u64)>(states, key(b't', &[])).take_while(move |(time_us, ..)| *time_us <= until_us);
+    let turns = rows::<(u64, Address, u64)>(states, ledger_key(b't', &[]))
+        .take_while(move |(time_us, ..)| *time_us <= until_us);
     delivery
         .into_iter()
         .chain(turns.take(limit).map(|(time_us, object, call)| Task { time_us, item: Item::Due { object, call } }))
@@ -425,13 +422,13 @@ impl Queues<'_> {
     /// An entry with this stamp begins. Returns its time, which never goes back: a false stamp must not undo a deadline.
     pub(super) fn begin(&mut self, stamp_us: u64) -> u64 {
         let now = self.now().max(stamp_us);
-        self.put(key(b'n', &[]), &now);
+        self.put(ledger_key(b'n', &[]), &now);
         now
     }
 
     /// An entry ends, and leaves the buckets so.
     pub(super) fn end(&mut self, budget: &Budget) {
-        self.put(key(b'f', &[]), budget);
+        self.put(ledger_key(b'f', &[]), budget);
     }
 
     /// Changes an object's counters.
@@ -444,7 +441,7 @@ impl Queues<'_> {
 
     /// Removes the oldest arrivals of cuts up to `epoch`. Returns each with the time of its cut.
     pub(super) fn take_arrivals(&mut self, epoch: Epoch) -> Vec<(u64, Credit)> {
-        let arrivals = rows::<Arrival>(self.states, key(b'a', &[])).take_while(|arrival| arrival.epoch <= epoch);
+        let arrivals = rows::<Arrival>(self.states, ledger_key(b'a', &[])).take_while(|arrival| arrival.epoch <= epoch);
         let arrivals: Vec<Arrival> = arrivals.take(DELIVER_MAX).collect();
         let take = |Arrival { epoch, number, time_us, credit }| {
             self.remove(arrival_key(epoch, number));
@@ -590,7 +587,7 @@ impl Queues<'_> {
 
     /// Cancels up to `limit` scheduled calls of a removed object. Returns how many.
     pub(super) fn cancel_some(&mut self, object: &Address, limit: usize) -> u64 {
-        let rows = self.states.with_prefix(key(b's', &[&object.0])).take(limit);
+        let rows = self.states.with_prefix(ledger_key(b's', &[&object.0])).take(limit);
         let calls: Vec<u64> = rows.filter_map(|(key, _)| key.last_chunk().copied().map(u64::from_be_bytes)).collect();
         calls.iter().for_each(|call| self.cancel(object, *call));
         self.keep_turn(object);
@@ -622,19 +619,21 @@ impl Queues<'_> {
     fn choose_turn(&mut self, object: &Address, earliest_us: u64, time_of: impl Fn(&Head, u64) -> u64) {
         let (old, mut new) = (turn(self.states, object), Turn::default());
         for head in heads(self.states, object) {
-            match ready_us(&self.registry, self.states, object, &head).map(|ready_us| time_of(&head, ready_us)) {
-                Ok(time_us)
-                    if new.next.is_none_or(|(other_us, other)| (time_us, head.call) < (other_us, other.call)) =>
-                {
-                    new.next = Some((time_us, head));
-                }
-                Ok(_) => {}
-                Err(sponsor) => new.sleeps_under = Some(sponsor),
+            let ready_us = ready_us(&self.registry, self.states, object, &head);
+            // A call that would wait very long for a rate also sleeps, so that a higher rate wakes it.
+            let is_stuck = |ready_us: u64| ready_us.saturating_sub(BACK_OFF_US_MAX) > head.time_us.max(self.now());
+            if ready_us.is_none_or(is_stuck) {
+                new.sleeps_under = purse(&self.registry, self.states, object, &head).map(|purse| purse.holder);
+            }
+            if let Some(time_us) = ready_us.map(|ready_us| time_of(&head, ready_us))
+                && new.next.is_none_or(|(other_us, other)| (time_us, head.call) < (other_us, other.call))
+            {
+                new.next = Some((time_us, head));
             }
         }
         new.next = new.next.map(|(time_us, head)| (time_us.max(earliest_us), head));
-        let in_order = |time_us: u64| key(b't', &[&time_us.to_be_bytes(), &object.0]);
-        let asleep = |sponsor: Address| key(b'z', &[&sponsor.0, &object.0]);
+        let in_order = |time_us: u64| ledger_key(b't', &[&time_us.to_be_bytes(), &object.0]);
+        let asleep = |sponsor: Address| ledger_key(b'z', &[&sponsor.0, &object.0]);
         let indexed = old.next.map(|(time_us, _)| in_order(time_us)).into_iter().chain(old.sleeps_under.map(asleep));
         indexed.for_each(|key| self.remove(key));
         if let Some((time_us, head)) = new.next {
@@ -644,8 +643,8 @@ impl Queues<'_> {
             self.put(asleep(sponsor), object);
         }
         match size::row(&new) {
-            Some(row) => self.set(key(b'o', &[&object.0]), Some(row)),
-            None => self.remove(key(b'o', &[&object.0])),
+            Some(row) => self.set(ledger_key(b'o', &[&object.0]), Some(row)),
+            None => self.remove(ledger_key(b'o', &[&object.0])),
         }
     }
 }

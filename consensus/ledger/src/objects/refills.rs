@@ -16,9 +16,9 @@ fn too_much() -> Failure {
 }
 
 impl Call {
-    /// The holder of the gas that a key or an object uses.
+    /// The holder of the gas that a key or an object uses, even one that this operation has just created.
     pub(super) fn gas_holder(&self, address: &Address) -> Address {
-        gas::sponsor(&self.context.registry, self.states(), address).0
+        gas::sponsor_among(|object| self.instance(&self.context.registry, object), address).0
     }
 
     /// Buys gas for `holder` with an amount that the caller has paid.
@@ -42,8 +42,8 @@ impl Call {
         self.refill(holder, gas)
     }
 
-    fn refill(&mut self, holder: &Address, gas: u64) -> Result<(), Failure> {
-        let holder = self.gas_holder(holder);
+    fn refill(&mut self, named: &Address, gas: u64) -> Result<(), Failure> {
+        let holder = self.gas_holder(named);
         let row = self.tallied::<Gas>(&gas_key(&holder))?.refilled(gas).ok_or_else(too_much)?;
         if row.balance < LEAST_GAS {
             let fees = LEAST_GAS / FEE_GAS;
@@ -53,6 +53,8 @@ impl Call {
             ));
         }
         self.requests.extend(holder.is_object().then_some((holder, Request::Wake(gas))));
+        // It may have fallen asleep under another sponsor.
+        self.requests.extend((*named != holder).then_some((*named, Request::Wake(0))));
         self.set_row(gas_key(&holder), size::row(&row))
     }
 
@@ -82,9 +84,8 @@ impl Call {
         if is_sealed && changes.iter().any(|(old, new)| new < old) {
             return Err(refuse("sealed", "the object is sealed, so its rates can only rise"));
         }
-        // Only a rate of 0 has put other objects to sleep.
-        let has_begun = changes.iter().any(|(old, new)| *old == 0 && *new > 0);
-        self.requests.push((holder, Request::Wake(if has_begun { CALL_GAS } else { 0 })));
+        let has_risen = changes.iter().any(|(old, new)| new > old);
+        self.requests.push((holder, Request::Wake(if has_risen { CALL_GAS } else { 0 })));
         self.set_row(gas_key(object), size::row(&Gas { rates, ..row }))
     }
 
@@ -101,6 +102,8 @@ impl Call {
         let key = member_key(&self.context.object, member);
         if self.get(&key).is_some() != is_member {
             self.changes.insert(key, is_member.then(|| Debt::default().to_bytes().into()));
+            // A call that was scheduled for this address may have been waiting for the guests' gas.
+            self.requests.push((self.context.object, Request::Wake(0)));
         }
         Ok(())
     }

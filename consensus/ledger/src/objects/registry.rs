@@ -162,7 +162,10 @@ impl Registry {
 
     fn upgrade(&self, call: &mut Call, object: Address, program: Digest) -> Outcome {
         let mut instance = Registry::own_unsealed(call, &object)?;
-        let program_bytes = call.program_bytes(&program, Some(instance.owner))?;
+        // An object counts only once among the users of a program, so an upgrade to the same one must not change who pays for it.
+        let is_same = program == instance.program;
+        let program_bytes =
+            if is_same { instance.program_bytes } else { call.program_bytes(&program, Some(instance.owner))? };
         let module =
             |program| self.programs.get(program).ok_or_else(|| refuse("unknown_program", "the program is not here"));
         let (old, new) = (module(&instance.program)?, module(&program)?);

@@ -76,7 +76,7 @@ impl LiveObjects {
     pub(super) fn run_due(&mut self, call: u64, context: Context, done: &mut Done) -> Option<Called> {
         let Context { object, time_us, .. } = context;
         let (turn_us, head) = queue::turn(&self.states, &object).next.filter(|(_, head)| head.call == call)?;
-        if !queue::ready_us(&self.registry, &self.states, &object, &head).is_ok_and(|ready_us| ready_us <= time_us) {
+        if queue::ready_us(&self.registry, &self.states, &object, &head).is_none_or(|ready_us| ready_us > time_us) {
             if turn_us <= time_us {
                 self.queues(done).postpone(&object);
             }

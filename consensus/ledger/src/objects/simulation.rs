@@ -2,14 +2,19 @@
 
 use super::call::{Call, Context};
 use super::live::{Done, LiveObjects};
+use super::state::Changes;
 use super::tab::postage;
 use super::usage;
 use smt_consensus::budget::{Cost, ITEM_BYTES};
 use smt_types::operation::Outcome;
 use smt_types::{Address, Domain, hash};
+use std::sync::Arc;
 
 /// The bytes of the two rows of a new lane.
 const LANE_BYTES: u64 = 1_450;
+
+/// The most bytes of keys and values that [`Writes`] has. That is enough for a private transfer.
+const WRITES_BYTES_MAX: usize = 16 << 10;
 
 /// A call that is to be tried.
 #[derive(Clone, Copy, Debug)]
@@ -35,9 +40,29 @@ pub struct Simulated {
     pub fuel: u64,
     /// The gas that it would cost as the first operation of a lane, on a network with prices. Later ones cost a little less.
     pub gas: u64,
+    /// What it would write.
+    pub writes: Writes,
+}
+
+/// The rows that a simulated call changes, including balances and quotas, or none if they exceed 16 KiB. A copy costs nothing.
+#[derive(Clone, Debug, Default)]
+pub struct Writes(Arc<Changes>);
+
+impl Writes {
+    fn of(changes: &Changes) -> Writes {
+        let bytes = changes.keys().chain(changes.values().flatten()).map(|bytes| bytes.len());
+        if bytes.sum::<usize>() <= WRITES_BYTES_MAX { Writes(Arc::new(changes.clone())) } else { Writes::default() }
+    }
 }
 
 impl LiveObjects {
+    /// Enters the writes of calls that have not run yet. The result is only a guess at a later state, and is fit only for simulations.
+    #[must_use]
+    pub fn after(mut self, calls: &[Writes]) -> LiveObjects {
+        self.apply(calls.iter().flat_map(|writes| Changes::clone(&writes.0)).collect());
+        self
+    }
+
     /// Tries a call at a time, whether or not anybody can pay for it. It changes nothing. `None` if there is no such object.
     #[must_use]
     pub fn simulate(&self, attempt: Attempt<'_>, time_us: u64) -> Option<Simulated> {
@@ -48,12 +73,12 @@ impl LiveObjects {
         let mut called =
             self.has(&object).then(|| self.run_method(Call::new(context, &self.states, fuel), method, arguments))?;
 
-        let (mut copy, mut done) = (self.clone(), Done::default());
+        let (mut copy, mut done, writes) = (self.clone(), Done::default(), Writes::of(&called.changes));
         copy.commit(&mut called, &mut done);
         let listed = ITEM_BYTES.saturating_add(u64::try_from(arguments.len()).unwrap_or(u64::MAX));
         let stored = usage::of_rows(&copy.states, &done.changed, self.states.len());
         let bytes = [listed, LANE_BYTES, stored].into_iter().fold(usage::of_call(&called), u64::saturating_add);
         let gas = Cost { fuel: done.fuel, bytes }.gas().saturating_add(postage(&called));
-        Some(Simulated { outcome: called.outcome, fuel: called.fuel, gas })
+        Some(Simulated { outcome: called.outcome, fuel: called.fuel, gas, writes })
     }
 }

@@ -12,7 +12,7 @@
 //! | `u` | the units of all quotas together |
 //! | `u`, holder | [`Quota`] |
 
-use super::state::{Bytes, States, decode};
+use super::state::{Bytes, States, decode, ledger_key};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Amount, Canonical, Digest, Prices};
@@ -110,24 +110,20 @@ pub fn units_for(bytes: u64) -> u32 {
 /// Who pays for a row, and how much.
 pub(super) type Charge = (Address, Usage);
 
-fn key(kind: u8, rest: &[u8]) -> Bytes {
-    [&[0; 32][..], &[kind], rest].concat().into()
-}
-
 pub(super) fn usage_key(holder: &Address) -> Bytes {
-    key(b'b', &holder.0)
+    ledger_key(b'b', &[&holder.0])
 }
 
 pub(super) fn users_key(program: &Digest) -> Bytes {
-    key(b'p', &program.0)
+    ledger_key(b'p', &[&program.0])
 }
 
 pub(super) fn units_key() -> Bytes {
-    key(b'u', &[])
+    ledger_key(b'u', &[])
 }
 
 pub(super) fn quota_key(holder: &Address) -> Bytes {
-    key(b'u', &holder.0)
+    ledger_key(b'u', &[&holder.0])
 }
 
 /// The value of one of these rows.

@@ -75,6 +75,11 @@ pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {
     [&object.0[..], key].concat()
 }
 
+/// The key of one of the ledger's own rows, under the address of zeros. `kind` is the letter in the table of the module that owns the row.
+pub(super) fn ledger_key(kind: u8, parts: &[&[u8]]) -> Bytes {
+    [&[0; 32][..], &[kind], &parts.concat()].concat().into()
+}
+
 /// Enters changes. Returns their keys.
 pub(crate) fn apply(states: &mut States, changes: Changes) -> Vec<Bytes> {
     let mut keys = Vec::new();

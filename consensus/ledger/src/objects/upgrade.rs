@@ -83,8 +83,9 @@ impl LiveObjects {
     pub(super) fn upgrade(&mut self, context: Context, done: &mut Done) {
         let object = context.object;
         let Some(mut instance) = self.instance(&object).filter(|instance| instance.upgrade.is_some()) else { return };
-        done.tab =
-            self.limits.prices.map(|_| Tab::new(Purse::own(self.sponsor(&object)), 0, &self.states, context.time_us));
+        // A stranger may have caused a removal, so its steps cost the sponsor nothing. Creating and filling the object has cost more.
+        let prices = self.limits.prices.filter(|_| !instance.is_removed());
+        done.tab = prices.map(|_| Tab::new(Purse::own(self.sponsor(&object)), 0, &self.states, context.time_us));
         if done.tab.as_ref().is_some_and(|tab| tab.allowance < CALL_GAS)
             && instance.upgrade.as_mut().is_some_and(|upgrade| upgrade.undo())
         {

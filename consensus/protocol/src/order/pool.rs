@@ -514,9 +514,16 @@ impl Pool {
 
     /// Takes out the operations of the lanes that are not paid for in their shares. Also returns whether a lane that was set aside can go on.
     pub(crate) fn unpaid(&mut self, is_paid: impl Fn(&LaneId, Share) -> bool) -> (Vec<Waiting>, bool) {
-        let (mut unpaid, mut resumed) = (Vec::new(), Vec::new());
+        let (mut unpaid, mut resumed, mut last) = (Vec::new(), Vec::new(), None);
         for (key, lane) in self.lanes.iter_mut().filter(|(_, lane)| lane.state.is_some()) {
-            if !is_paid(key, lane.share) {
+            // Asking the ledger takes as long as all the rest of a sweep, and a caller's lanes are neighbours with the same answer.
+            let question = (LaneId { lane: 0, ..*key }, lane.share);
+            let is_paid = match last {
+                Some((asked, answer)) if asked == question => answer,
+                _ => is_paid(key, lane.share),
+            };
+            last = Some((question, is_paid));
+            if !is_paid {
                 let unlisted = lane.operations.iter().filter(|(_, waiting)| !waiting.is_listed);
                 unpaid.extend(unlisted.map(|(seq, _)| (*key, *seq)));
             } else if std::mem::take(&mut lane.is_set_aside) {

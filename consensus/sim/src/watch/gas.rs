@@ -237,6 +237,8 @@ impl Books {
                 let caller = signed.operation.caller.address();
                 sponsored(if signed.operation.payer == Payer::Caller { caller } else { object }, caller)
             }
+            // Nobody is charged for the steps of a removal.
+            (Item::Due { call: UPGRADE_STEP, .. }, _) if !live.has(&object) => return None,
             (Item::Due { call: UPGRADE_STEP, .. }, _) => sponsored(object, sponsor(live, object)),
             (_, Some(reply)) if reply.is_reply() => {
                 let (_, pending) = live.pending_messages(&object).find(|(number, _)| *number == reply.seq)?;

@@ -1,87 +1,149 @@
 //! Passes clients' operations to the core, and tries those of guests first.
 //!
 //! A sponsor pays for a guest's call even if it fails, and anybody can be a guest. So the gateway runs the call on a copy of its state, at the
-//! cost of the client's own CPU time, and admits it only if it succeeds there.
+//! cost of the client's own CPU time, and admits it only if it succeeds there. The copy includes the writes of the calls that were admitted
+//! before and have not run yet. Otherwise many copies of a call that succeeds only once would all pass.
 //!
 //! A guest's call reaches the core without a trial only if the core holds it already, or can no longer accept it. All other refusals are made
 //! here, because their reason could pass before the core sees the call.
 
 use super::errors::{Rejected, paused, retry_later};
 use super::usage::Usage;
+use crate::clients::Party;
 use crate::getters::{self, Turn};
 use crate::node::Node;
 use crate::{context, lock};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_consensus::ports::Unpaid;
 use smt_consensus::{Done, Unordered};
-use smt_ledger::objects::{Attempt, Description, Funds, LiveObjects, MethodKind};
+use smt_ledger::objects::{Attempt, Funds, LiveObjects, MAX_FUEL, MethodKind, Simulated, Writes};
 use smt_replica::operations::Outcome;
 use smt_types::gas::{CALL_GAS, Role};
-use smt_types::operation::Failure;
-use smt_types::{Operation, OperationId, SignedOperation};
-use std::collections::HashSet;
+use smt_types::{Address, Operation, OperationId, SignedOperation};
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// Longest pause between two looks of a call that waits for its turn.
 const PAUSE_MAX: Duration = Duration::from_millis(100);
 
-/// The gas that a call has cost in its trial, or its failure.
-type Tried = Result<u64, Failure>;
+/// A trial sees the writes of so many of the newest admitted calls.
+const WRITES_MAX: usize = 128;
+
+/// A call that its object would pay for as a guest's.
+#[derive(Clone)]
+struct Guest {
+    id: OperationId,
+    operation: Operation,
+    /// The client that has submitted it, as [`Usage`] knows it.
+    parties: Vec<(Party, u32)>,
+}
 
 /// What a guest's call needs next.
 enum Step {
     /// The calls before it in its lane have to run, or its object's upgrade has to end.
     Wait,
-    Try,
-    Submit,
+    /// It has to be tried after the admitted calls of this sponsor.
+    Try(Address),
+    /// It would succeed now, but not after the admitted calls. Only their real outcomes can decide.
+    Yield,
+    /// It goes to the core, with a ticket if it has just been admitted.
+    Submit(Option<Ticket>),
+}
+
+/// A guest's call that has passed its trial, and has not run yet.
+struct Admitted {
+    id: OperationId,
+    gas: u64,
+    writes: Writes,
+}
+
+/// What the gateway knows about guests.
+#[derive(Default)]
+struct Guests {
+    /// The admitted calls of each sponsor, oldest first. They stay if their clients go. The core's pool bounds their number.
+    admitted: HashMap<Address, Vec<Admitted>>,
+    usage: Usage,
+}
+
+impl Guests {
+    fn admitted(&self, sponsor: &Address) -> &[Admitted] {
+        self.admitted.get(sponsor).map_or(&[], Vec::as_slice)
+    }
+}
+
+/// Keeps a call among the admitted ones until it is dropped.
+struct Ticket {
+    guests: Arc<Mutex<Guests>>,
+    sponsor: Address,
+    id: OperationId,
+}
+
+impl Drop for Ticket {
+    fn drop(&mut self) {
+        let admitted = &mut lock(&self.guests).admitted;
+        let calls = admitted.entry(self.sponsor).or_default();
+        calls.retain(|call| call.id != self.id);
+        if calls.is_empty() {
+            admitted.remove(&self.sponsor);
+        }
+    }
 }
 
 /// The way of operations into this replica.
+#[derive(Clone)]
 pub(super) struct Admission {
     node: Node,
-    /// The guests' calls that the core holds, even if their clients have gone. The core's pool bounds their number.
-    admitted: Arc<Mutex<HashSet<OperationId>>>,
-    usage: Mutex<Usage>,
+    guests: Arc<Mutex<Guests>>,
 }
 
 impl Admission {
     pub(super) fn new(node: Node) -> Admission {
-        Admission { node, admitted: Arc::default(), usage: Mutex::default() }
+        Admission { node, guests: Arc::default() }
     }
 
     /// Submits an operation, and waits until it has run. Also returns whether its caller is a guest.
-    pub(super) async fn submit(&self, signed: &SignedOperation) -> Result<(Done, bool), Rejected> {
-        let (operation, handle) = (&signed.operation, &self.node.handle);
+    pub(super) async fn submit(&self, signed: SignedOperation) -> Result<(Done, bool), Rejected> {
+        let handle = self.node.handle.clone();
         let has_prices = self.node.view.genesis.limits.prices.is_some();
-        if !has_prices || self.guests_funds(&handle.live_objects()?, operation).is_none() {
-            return Ok((done(handle.operate(signed.clone()).await)?, false));
+        if !has_prices || self.guests_funds(&handle.live_objects()?, &signed.operation).is_none() {
+            return Ok((done(handle.operate(signed).await)?, false));
         }
+        let ticket = self.admit(&signed).await?;
+        // The ticket must last until the call has run, even if the client goes.
+        let outcome = tokio::spawn(async move {
+            let _ticket = ticket;
+            handle.operate(signed).await
+        });
+        Ok((done(outcome.await.ok().flatten())?, true))
+    }
+
+    /// Waits until a guest's call may go to the core.
+    async fn admit(&self, signed: &SignedOperation) -> Result<Option<Ticket>, Rejected> {
+        let operation = signed.operation.clone();
+        let guest = Guest { id: operation.id(), operation, parties: context::payer().parties() };
         // The trial runs in the caller's name, and its failure may tell what only that caller may know.
-        let id = operation.id();
-        if !operation.caller.verify(id.0.as_bytes(), &signed.signature) {
+        if !guest.operation.caller.verify(guest.id.0.as_bytes(), &signed.signature) {
             return Err(Rejected::Signature);
         }
-        let (mut objects, began, mut tried) = (handle.objects.clone(), Instant::now(), None);
+        let (mut objects, began) = (self.node.handle.objects.clone(), Instant::now());
         loop {
-            match self.next_step(operation, id, tried.take())? {
+            let mut step = self.next_step(&guest, None)?;
+            if let Step::Try(sponsor) = step {
+                let (admission, guest) = (self.clone(), guest.clone());
+                step = getters::run(Turn::trials(), move || admission.try_call(&guest, &sponsor)).await??;
+            }
+            match step {
+                Step::Submit(ticket) => return Ok(ticket),
+                Step::Try(_) | Step::Yield => tokio::time::sleep(PAUSE_MAX).await,
                 Step::Wait => {
                     self.node.check_fresh()?;
                     // Without the pause, each entry of the log would wake all calls that can never run.
                     tokio::time::sleep(began.elapsed().div_f64(8.0).min(PAUSE_MAX)).await;
                     objects.changed().await.map_err(|_| paused())?;
                 }
-                Step::Try => tried = Some(self.try_call(operation.clone()).await?),
-                Step::Submit => break,
             }
         }
-        let (handle, admitted, signed) = (handle.clone(), self.admitted.clone(), signed.clone());
-        let outcome = tokio::spawn(async move {
-            let outcome = handle.operate(signed).await;
-            lock(&admitted).remove(&id);
-            outcome
-        });
-        Ok((done(outcome.await.ok().flatten())?, true))
     }
 
     /// What the object can spend on an operation, if its caller is a guest. The time is the one by which the core judges.
@@ -92,56 +154,90 @@ impl Admission {
     }
 
     /// Decides on the newest state. All checks are repeated after the trial, because the same bytes may have run meanwhile.
-    fn next_step(&self, operation: &Operation, id: OperationId, tried: Option<Tried>) -> Result<Step, Rejected> {
-        // This comes first, because a call leaves the table only after its effect is in the state.
-        let is_admitted = lock(&self.admitted).contains(&id);
+    fn next_step(&self, guest: &Guest, tried: Option<Simulated>) -> Result<Step, Rejected> {
+        let Guest { id, ref operation, ref parties } = *guest;
+        // The lock comes first, because a call leaves the table only after its effect is in the state.
+        let mut guests = lock(&self.guests);
         let live = self.node.handle.live_objects()?;
-        let is_new = !is_admitted && operation.expires_us > self.node.time_for_calls_us(&live);
-        let lane = live.lane(&operation.lane_id()).filter(|_| is_new);
-        let Some((lane, funds)) = lane.zip(self.guests_funds(&live, operation)) else { return Ok(Step::Submit) };
+        let found = live.lane(&operation.lane_id()).zip(self.guests_funds(&live, operation));
+        let Some((lane, Funds { holder: sponsor, allowance, shortage, .. })) = found else {
+            return Ok(Step::Submit(None));
+        };
+        let admitted = guests.admitted(&sponsor);
+        if admitted.iter().any(|call| call.id == id) || operation.expires_us <= self.node.time_for_calls_us(&live) {
+            return Ok(Step::Submit(None));
+        }
         if operation.seq < lane.next {
             // A lane outlasts all that have run in it. A call that outlasts the lane is none of them, and could run once that has ended.
             let used = Unordered::SeqUsed { got: operation.seq, next: lane.next };
-            return if operation.expires_us <= lane.until_us { Ok(Step::Submit) } else { Err(Rejected::Core(used)) };
+            return if operation.expires_us <= lane.until_us {
+                Ok(Step::Submit(None))
+            } else {
+                Err(Rejected::Core(used))
+            };
         }
-        let gas = tried.clone().and_then(Result::ok).unwrap_or(0);
-        if let Some(lack @ 1..) = gas.max(CALL_GAS).checked_sub(funds.allowance) {
-            let wait_us = lack.saturating_mul(1_000_000).checked_div(live.gas(&funds.holder).rates.guests);
-            return Err(Rejected::Core(Unordered::Unpaid(Unpaid { shortage: funds.shortage, wait_us })));
+
+        let promised = admitted.iter().map(|call| call.gas).fold(0, u64::saturating_add);
+        let gas = tried.as_ref().filter(|tried| tried.outcome.is_ok()).map_or(0, |tried| tried.gas);
+        if let Some(lack @ 1..) = gas.max(CALL_GAS).saturating_add(promised).checked_sub(allowance) {
+            let wait_us = lack.saturating_mul(1_000_000).checked_div(live.gas(&sponsor).rates.guests);
+            return Err(Rejected::Core(Unordered::Unpaid(Unpaid { shortage, wait_us })));
         }
         if operation.seq > lane.next || !lane.is_open {
             return Ok(Step::Wait);
         }
-        let (parties, mut usage, now) = (context::payer().parties(), lock(&self.usage), Instant::now());
-        if !usage.admits(funds.holder, &parties, funds.allowance.saturating_sub(CALL_GAS), now) {
+        let (headroom, now) = (allowance.saturating_sub(promised).saturating_sub(CALL_GAS), Instant::now());
+        if !guests.usage.admits(sponsor, parties, headroom, now) {
             let text = "your network address has used its share of the rate at which the object pays for guests. Repeat the call later or \
                 pay with your own gas. The owner can raise the rate with `smt-node object sponsor`";
             return Err(retry_later(text, 0).into());
         }
-        let Some(tried) = tried else { return Ok(Step::Try) };
-        usage.add(funds.holder, &parties, tried.map_err(Rejected::Trial)?, now);
-        lock(&self.admitted).insert(id);
-        Ok(Step::Submit)
+
+        let Some(Simulated { outcome, writes, .. }) = tried else { return Ok(Step::Try(sponsor)) };
+        outcome.map_err(Rejected::Trial)?;
+        guests.usage.add(sponsor, parties, gas, now);
+        guests.admitted.entry(sponsor).or_default().push(Admitted { id, gas, writes });
+        Ok(Step::Submit(Some(Ticket { guests: self.guests.clone(), sponsor, id })))
     }
 
-    /// Runs a guest's call on a copy of the newest state.
-    async fn try_call(&self, operation: Operation) -> Result<Tried, Rejected> {
-        let node = self.node.clone();
-        let run = move || {
-            let (live, Operation { object, method, fuel, .. }) = (node.handle.live_objects()?, &operation);
-            let description = live.description(object).and_then(|text| Description::read(&text).ok());
-            if description.is_some_and(|all| all.method(*method).is_some_and(|it| it.kind == MethodKind::Getter)) {
-                // A getter nearly always succeeds, so its trial would protect nobody.
-                let text = "an object does not pay when a guest calls a getter. Read it with `smt_readObject`, or pay with your own gas";
-                return Err(RpcError::new(ErrorKind::NoGas, text).into());
-            }
-            let (caller, arguments) = (operation.caller.address(), &*operation.arguments);
-            let attempt = Attempt { object: *object, caller, method: *method, arguments, fuel: *fuel };
-            let tried = live.simulate(attempt, node.time_for_calls_us(&live));
-            tried.map(|tried| tried.outcome.map(|_| tried.gas)).ok_or(Rejected::Core(Unordered::UnknownObject))
+    /// Runs a guest's call on a copy of the newest state. It also decides about the call, so that the next trial on this thread sees it.
+    fn try_call(&self, guest: &Guest, sponsor: &Address) -> Result<Step, Rejected> {
+        let Operation { object, method, fuel, caller, ref arguments, .. } = guest.operation;
+        let ahead: Vec<Writes> = {
+            let guests = lock(&self.guests);
+            let newest = guests.admitted(sponsor).rchunks(WRITES_MAX).next().unwrap_or_default();
+            newest.iter().map(|call| call.writes.clone()).collect()
         };
-        getters::run(Turn::trials(), run).await?
+        let live = self.node.handle.live_objects()?;
+        if live.with_description(&object, |all| all.method(method).map(|it| it.kind)) == Some(Some(MethodKind::Getter))
+        {
+            // A getter nearly always succeeds, so its trial would protect nobody.
+            let text = "an object does not pay when a guest calls a getter. Read it with `smt_readObject`, or pay with your own gas";
+            return Err(RpcError::new(ErrorKind::NoGas, text).into());
+        }
+        let attempt = Attempt { object, caller: caller.address(), method, arguments, fuel };
+        let try_on = |live: &LiveObjects| {
+            live.simulate(attempt, self.node.time_for_calls_us(live)).ok_or(Rejected::Core(Unordered::UnknownObject))
+        };
+        let tried = try_on(&live.clone().after(&ahead))?;
+        if tried.outcome.is_ok() {
+            check_fuel(fuel, tried.fuel)?;
+        } else if !ahead.is_empty() {
+            let alone = try_on(&live)?;
+            return if alone.outcome.is_ok() { Ok(Step::Yield) } else { self.next_step(guest, Some(alone)) };
+        }
+        self.next_step(guest, Some(tried))
     }
+}
+
+/// Refuses a call whose fuel is so tight that a small change of the state could make it fail in the log, at its sponsor's cost.
+fn check_fuel(declared: u64, used: u64) -> Result<(), RpcError> {
+    let least = used.saturating_mul(2).min(MAX_FUEL);
+    if declared < least {
+        let text = format!("a guest's call must allow twice the fuel that it needs: at least {least}, not {declared}");
+        return Err(RpcError::new(ErrorKind::NoGas, text));
+    }
+    Ok(())
 }
 
 fn done(outcome: Option<Outcome>) -> Result<Done, Rejected> {

@@ -28,6 +28,9 @@ const SPAWN: u32 = 11;
 const RECEIVE: u32 = 12;
 /// Takes an address, and calls its `REPEAT`.
 const NEST: u32 = 13;
+/// Creates an object and calls its `REPEAT`, in one operation.
+const SPAWN_REPEAT: u32 = 14;
+const DESTROY: u32 = 15;
 
 fn program() -> Vec<u8> {
     // The address is at 203, behind the heads of the array and of the string.
@@ -36,6 +39,9 @@ fn program() -> Vec<u8> {
         with_address(&format!("(call $send (i32.const 203) (i32.const {method}) (i32.const 0) (i32.const 0))"))
     };
     let burn = "(local.set $i (i32.const 1000000)) (loop $again (br_if $again (local.tee $i (i32.sub (local.get $i) (i32.const 1)))))";
+    let spawn = "(call $registry (i32.const 0)) (call $program (i32.const 67))
+        (drop (call $invoke (i32.const 0) (i32.const 3) (i32.const 64) (i32.const 35)))";
+    let nest = with_address("(drop (call $invoke (i32.const 203) (i32.const 5) (i32.const 0) (i32.const 0)))");
     let methods = [
         (NOTHING, String::new()),
         (BURN, burn.into()),
@@ -54,15 +60,11 @@ fn program() -> Vec<u8> {
             "(call $caller (i32.const 300)) (call $send (i32.const 300) (i32.const 10) (i32.const 0) (i32.const 0))"
                 .into(),
         ),
-        (
-            SPAWN,
-            "(call $registry (i32.const 0)) (call $program (i32.const 67))
-            (drop (call $invoke (i32.const 0) (i32.const 3) (i32.const 64) (i32.const 35)))
-            (call $arguments (i32.const 200)) (call $answer (i32.const 203) (i32.const 32))"
-                .into(),
-        ),
+        (SPAWN, spawn.to_owned() + &with_address("(call $answer (i32.const 203) (i32.const 32))")),
         (RECEIVE, String::new()),
-        (NEST, with_address("(drop (call $invoke (i32.const 203) (i32.const 5) (i32.const 0) (i32.const 0)))")),
+        (NEST, nest.clone()),
+        (SPAWN_REPEAT, spawn.to_owned() + &nest),
+        (DESTROY, "(call $destroy)".into()),
     ];
     Source { methods: methods.into(), receiver: Some(RECEIVE), more: data(64, &[0x81, 0x58, 32]), ..Source::new(&[]) }
         .module()
@@ -98,12 +100,14 @@ impl Market {
 
     /// Runs entries of tasks until there are none for a minute. Returns how many there were.
     fn until_idle(&mut self) -> usize {
-        let (mut busy, mut idle) = (0, 0);
+        // Messages that answer each other last longest. Each pays its postage, and takes an entry to be delivered and one to run.
+        let gas = PRICES.gas_for(self.world.live.balance(&self.world.live.registry)).unwrap();
+        let (busy_max, mut busy, mut idle) = (100 + 3 * (gas / MESSAGE_GAS) as usize, 0, 0);
         while idle < 70 {
             (busy, idle) = if self.step() { (busy + 1, 0) } else { (busy, idle + 1) };
             let sent: Vec<_> = self.outbox.extract_if(.., |credit| credit.payee.is_object()).collect();
             self.world.live.apply(queue::arrivals(Epoch(self.world.live.ran), self.world.live.time_us(), &sent));
-            assert!(busy < 3_000, "the work does not end");
+            assert!(busy < busy_max, "the work does not end");
         }
         busy
     }
@@ -270,6 +274,12 @@ fn the_schedule_of_a_dismissed_member_becomes_a_guests() {
     market.name(object, DISMISS, key(BOB));
     (0..3).for_each(|_| _ = market.step());
     assert!(market.world.live.waits_for_gas(&object) && (0..5).all(|_| market.step()));
+
+    // Both schedules sleep now, and one wakes when its caller becomes a member again.
+    market.name(object, DISMISS, key(CAT));
+    market.until_idle();
+    market.name(object, INVITE, key(BOB));
+    assert!((0..5).all(|_| market.step()));
 }
 
 #[test]
@@ -342,10 +352,52 @@ fn children_use_their_ancestors_gas_and_members_until_they_are_handed_over() {
 }
 
 #[test]
+fn a_new_child_works_at_the_rate_of_its_caller_and_goes_on_when_that_rises() {
+    let (mut market, [lobby, _]) = market();
+    market.fund(lobby, 9);
+    market.buy_gas(lobby, 100 * CALL_GAS);
+    market.set_rates(ANN, lobby, 0, 1_000);
+    market.call(BOB, lobby, SPAWN_REPEAT, &NONE).unwrap();
+    market.until_idle();
+    let left = market.left(lobby);
+    assert!(left > 98 * CALL_GAS, "{left}");
+
+    market.set_rates(ANN, lobby, 0, 1 << 40);
+    assert!((0..5).all(|_| market.step()) && market.left(lobby) < left);
+}
+
+#[test]
+fn a_caller_who_pays_for_creating_and_destroying_a_child_costs_the_sponsor_nothing() {
+    let (mut market, [lobby, _]) = market();
+    market.fund(lobby, 9);
+    [lobby, key(BOB)].into_iter().for_each(|holder| market.buy_gas(holder, LEAST_GAS));
+    market.world.payer = Payer::Caller;
+    let child = Address(market.call(BOB, lobby, SPAWN, &NONE).unwrap().try_into().unwrap());
+    market.call(BOB, child, DESTROY, &NONE).unwrap();
+    market.until_idle();
+    assert_eq!((market.world.live.instance(&child), market.left(lobby)), (None, LEAST_GAS));
+}
+
+#[test]
+fn an_upgrade_to_the_same_program_does_not_change_who_pays_for_it() {
+    let (mut market, _) = market();
+    let done = "(i32.store8 (i32.const 0) (i32.const 0xf5)) (call $answer (i32.const 0) (i32.const 1))";
+    let module = Source::new(&[(UPGRADE, done)]).module();
+    market.publish(ANN, &module).unwrap();
+    let object = market.create(ANN, &module).unwrap();
+    market.fund(object, 8);
+    market.buy_gas(object, LEAST_GAS);
+    market.registry(ANN, RegistryMethod::HandOver, &(bytes(&object.0), bytes(&key(ANN).0))).unwrap();
+    market.upgrade(ANN, object, &module).unwrap();
+    market.work();
+    assert!(market.world.live.instance(&object).unwrap().program_bytes > 0);
+}
+
+#[test]
 fn an_upgrade_without_gas_is_undone() {
     let (mut market, [object, _]) = market();
     let done = "(i32.store8 (i32.const 0) (i32.const 0xf5)) (call $answer (i32.const 0) (i32.const 1))";
-    let mut methods: Vec<(u32, &str)> = (1..=NEST).map(|id| (id, "")).collect();
+    let mut methods: Vec<(u32, &str)> = (1..=DESTROY).map(|id| (id, "")).collect();
     methods.push((UPGRADE, done));
     let next = Source { receiver: Some(RECEIVE), ..Source::new(&methods) }.module();
     market.publish(ANN, &next).unwrap();
@@ -359,7 +411,7 @@ fn an_upgrade_without_gas_is_undone() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(12))]
+    #![proptest_config(ProptestConfig { max_shrink_iters: 50, ..ProptestConfig::with_cases(12) })]
 
     #[test]
     fn after_any_calls_the_books_are_right_and_the_work_ends(steps in prop::collection::vec((0..20u32, any::<[u8; 3]>()), 60)) {
