@@ -195,7 +195,12 @@ impl BudgetsCommand {
         match &self.action {
             BudgetsAction::Approve { fuel_per_second, bytes_per_second, own, confirm } => {
                 let node = OwnNode::find(&own.state)?;
-                let budgets = node.shard.next_budgets(*fuel_per_second, *bytes_per_second)?;
+                let Some(budgets) = node.shard.next_budgets(*fuel_per_second, *bytes_per_second)? else {
+                    let status = node.shard.status();
+                    return print(&format!(
+                        "{status}The shard already has these budgets, so nothing is left to approve."
+                    ));
+                };
                 let change = Reconfiguration::Budgets(budgets);
                 print(&format!("{}\n{}", node.shard.forecast(&change), node.bounds(budgets)))?;
                 print(&if *confirm { node.approve(change)? } else { format!("{UNCHANGED} add --confirm.") })

@@ -17,7 +17,11 @@ use smt_ledger::objects::{Case, Method, MethodKind, Named, RegistryMethod, Type}
 use smt_types::payment::{MAX_SENT_BYTES, call_memo};
 use smt_types::{Amount, Digest};
 use smt_wallet::send::resumed;
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
+
+/// How long a call may take before the command says that it waits.
+const SILENCE: Duration = Duration::from_secs(2);
 
 pub(super) fn run(
     session: &Session,
@@ -57,10 +61,15 @@ pub(super) fn run(
     }
     let mut signer = key()?;
     let is_registry = object.address == session.registry_for(&object.address);
-    if flags.simulate {
-        return simulate(session, &signer, &object, method, &arguments);
-    }
     let pays_itself = is_registry || flags.own_gas;
+    let is_sponsored = !pays_itself && session.prices().is_some();
+    if flags.own_gas && session.prices().is_none() {
+        say("--own-gas has no effect, because calls are free on this network.");
+    }
+    if flags.simulate {
+        let warning = if is_sponsored { gas::warning(session, &signer, &object)? } else { None };
+        return simulate(session, &signer, (&object, method, &arguments), warning);
+    }
     if pays_itself && session.prices().is_some() {
         session.check_shard(&object.address)?;
     }
@@ -70,25 +79,36 @@ pub(super) fn run(
         signer = signer.with_own_gas();
     }
     signer.announce(&method.name);
-    let done = signer.operate((object.address, method.id, &arguments), patience).map_err(|mut failure| {
-        if !pays_itself && [ErrorKind::NoGas, ErrorKind::RateUsedUp].iter().any(|kind| failure.kind == kind.word()) {
-            failure.message.push_str("\nTo pay for the call yourself, add --own-gas.");
-        }
-        failure
-    })?;
+    let operate = || signer.operate((object.address, method.id, &arguments), patience);
+    let done = if is_sponsored {
+        noting_delay(flags.timeout, operate).map_err(|failure| gas::advise(session, &object.address, failure))?
+    } else {
+        operate()?
+    };
     let answer = values::read(&method.returns, &done.answer, session.hrp);
     let json = json!({ "answer": answer, "id": done.id, "ordinal": done.ordinal.to_string() });
     Ok(Report::new(effect.unwrap_or_else(|| text(&method.returns, &answer)), json))
+}
+
+/// Makes a call, and tells the user if it takes long, because the library waits for a rate in silence.
+fn noting_delay<T>(timeout: u32, call: impl FnOnce() -> T) -> T {
+    let (_running, ended) = mpsc::channel::<()>();
+    std::thread::spawn(move || {
+        if ended.recv_timeout(SILENCE) == Err(RecvTimeoutError::Timeout) {
+            say(&format!("Waiting up to {timeout} s in all. The object's rate of gas for this caller may be used up."));
+        }
+    });
+    call()
 }
 
 /// Reports what a call would answer and cost, by the node's word.
 fn simulate(
     session: &Session,
     signer: &Signing,
-    object: &Known,
-    method: &Method,
-    arguments: &[u8],
+    (object, method, arguments): (&Known, &Method, &[u8]),
+    warning: Option<String>,
 ) -> Result<Report, Failure> {
+    warning.iter().for_each(|text| say(&format!("warning: {text}")));
     let Simulation { answer, fuel, gas, price, .. } = signer.simulate((object.address, method.id, arguments))?;
     let answer = answer.map_err(|error| {
         let text = format!("the call would fail: {}", error.message);
@@ -98,7 +118,7 @@ fn simulate(
     let human = [("fuel", fuel.to_string()), ("cost", gas::priced(session, gas))];
     let human = format!("answer   {}\n{}", text(&method.returns, &answer), gas::labelled(human));
     let [fuel, gas, price] = [fuel, gas, price].map(|number| number.to_string());
-    Ok(Report::new(human, json!({ "answer": answer, "fuel": fuel, "gas": gas, "price": price })))
+    Ok(Report::new(human, json!({ "answer": answer, "fuel": fuel, "gas": gas, "price": price, "warning": warning })))
 }
 
 /// Sends the call as a payment, through the wallet's journal, and prints the verified answer.

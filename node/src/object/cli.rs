@@ -1,7 +1,7 @@
 //! The command line of `smt-node object …`.
 
 use crate::wallet::cli::{Common, Once, parse_amount};
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use smt_codegen::{Language, Library};
 use smt_types::Amount;
 use smt_wallet::keystore::KeyName;
@@ -13,7 +13,7 @@ use std::path::PathBuf;
 /// An object is named by its address, or by `table` or `registry` for the built-in ones of the node's shard.
 /// See "Write a program" in the book.
 ///
-/// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 unfinished: repeat the same command to continue.
+/// Exit codes: 0 done; 1 refused or failed; 2 wrong command line; 3 unfinished, or may succeed later: repeat the same command.
 #[derive(Debug, Args)]
 pub struct ObjectCommand {
     /// The wallet, the node and the form of the output.
@@ -45,11 +45,14 @@ pub enum Action {
     Show(Show),
     /// Buy storage or gas for an object or a key. Anybody may pay for it
     Fund(Fund),
-    /// Set how much gas a second an object spends on the calls of its members and of guests
+    /// Set the rates at which an object spends gas on the calls of its members and of guests
+    ///
+    /// This names no members. Only the object's program can, in a method of its own, such as the example chat's:
+    /// `smt-node object call OBJECT sponsor ADDRESS`.
     Sponsor(Sponsor),
     /// Give up storage that is not in use, or gas, and get the money back
     Release(Release),
-    /// Delete an object or a program, and get its deposit back. This also pays out the gas of the object and of your key
+    /// Delete an object or a program, and get its deposit back. This also pays out the gas, unless your key still has programs
     Remove(Remove),
     /// Make another key, or an object, the owner of an object
     HandOver(HandOver),
@@ -229,11 +232,12 @@ pub(super) const FIRST_UNITS: u32 = 16;
 #[derive(Debug, Args)]
 #[group(skip)]
 pub struct FirstSupplies {
-    /// Storage of a new object on a network with prices, in units of 64 KiB
-    #[arg(long, value_name = "N", default_value_t = FIRST_UNITS, value_parser = clap::value_parser!(u32).range(1..))]
-    pub units: u32,
-    /// Money to spend on the gas of a new object on a network with prices, in base units [default: 2,000 times the fee of a payment]
-    #[arg(long, value_name = "AMOUNT", value_parser = parse_amount)]
+    /// Storage of a new object on a network with prices, in units of 64 KiB [default: 16]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    pub units: Option<u32>,
+    /// Money to spend on the gas of a new object on a network with prices: base units, not an amount of gas. The fee of one payment buys
+    /// 2,000,000 gas [default: 2,000 fees]
+    #[arg(long, value_name = "MONEY", value_parser = parse_amount)]
     pub gas: Option<Amount>,
 }
 
@@ -250,15 +254,17 @@ pub struct Show {
 
 /// Flags of `object fund`.
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("purchase").args(["units", "gas"]).required(true).multiple(true)))]
 pub struct Fund {
     /// Address of an object or a key, or `table` [default: the key that signs]
     #[arg(value_name = "ADDRESS")]
     pub holder: Option<String>,
     /// The size that its quota is to have, in units of 64 KiB. Only what is missing is bought
-    #[arg(long, value_name = "N", required_unless_present = "gas")]
+    #[arg(long, value_name = "N")]
     pub units: Option<u32>,
-    /// Add gas for so many base units. A key gets it in the node's shard
-    #[arg(long, value_name = "AMOUNT", value_parser = parse_amount)]
+    /// Money to spend on more gas: base units, not an amount of gas. The fee of one payment buys 2,000,000 gas. A key gets it in the
+    /// node's shard
+    #[arg(long, value_name = "MONEY", value_parser = parse_amount)]
     pub gas: Option<Amount>,
     /// Pay without asking
     #[arg(long)]
@@ -270,12 +276,13 @@ pub struct Fund {
 
 /// Flags of `object sponsor`.
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("rates").args(["member", "guests"]).required(true).multiple(true)))]
 pub struct Sponsor {
     /// Address of an object that you own
     #[arg(value_name = "OBJECT")]
     pub object: String,
     /// Gas a second for each member. With 0, the object pays for no member [default: as it is]
-    #[arg(long, value_name = "GAS", required_unless_present = "guests")]
+    #[arg(long, value_name = "GAS")]
     pub member: Option<u64>,
     /// Gas a second for all guests together. With 0, the object pays for no guest [default: as it is]
     #[arg(long, value_name = "GAS")]
@@ -383,7 +390,8 @@ pub struct Call {
     /// Do not ask before buying gas for your key, or before the registry seals, upgrades, hands over or removes an object
     #[arg(long)]
     pub yes: bool,
-    /// Longest time to wait, in seconds. If the outcome is not known by then, repeat the command: it continues the same call
+    /// Longest time to wait, in seconds, also for a rate of gas that is used up. If the outcome is not known by then, repeat the command:
+    /// it continues the same call
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     pub timeout: u32,
     /// The key that signs.

@@ -6,10 +6,11 @@ use super::purchase::{gas_for, provide_gas};
 use super::registry::{bytes, call, check_owner};
 use super::session::{Known, Session, usage};
 use serde_json::{Value, json};
+use smt_api::error::ErrorKind;
 use smt_api::methods;
 use smt_api::schema::{GasInfo, OperationsQuery};
 use smt_api::wire::Decimal;
-use smt_base::output::{Failure, Report, lines, say};
+use smt_base::output::{Failure, Report, lines, one_line, say};
 use smt_ledger::objects::RegistryMethod;
 use smt_types::gas::{CALL_GAS, FEE_GAS, Rates};
 use smt_types::{Address, Amount};
@@ -18,8 +19,11 @@ use std::collections::BTreeMap;
 /// The gas of a new object, unless the user names an amount. It costs 2,000 fees, a tenth of what a faucet pays by default.
 const FIRST_GAS: u64 = 2_000 * FEE_GAS;
 
-/// What a call is assumed to cost until an object has had some. It is about a message in a chat.
-const SIMPLE_CALL_GAS: u64 = 100_000;
+/// What a call is assumed to cost until an object has had some. It is about a post in the example chat, from the command line.
+const SIMPLE_CALL_GAS: u64 = 190_000;
+
+/// Follows a number of calls, which counts only gas.
+const CAVEAT: &str = "storage may run out first";
 
 /// Lines for people, each with its label.
 type Lines = Vec<(&'static str, String)>;
@@ -64,7 +68,10 @@ pub(super) fn describe(session: &Session, holder: &Address, object: Option<&Know
         lines.clear();
     } else {
         lines.extend([
-            ("calls", format!("about {members} by members, or {guests} by guests, at {each} gas each")),
+            (
+                "calls",
+                format!("gas for about {members} by members, or {guests} by guests, at {each} gas each; {CAVEAT}"),
+            ),
             ("kept", format!("{} gas, which guests cannot spend", info.kept.0.min(info.balance.0))),
             ("rates", rates_text(Rates { member: info.member_rate.0, guests: info.guests_rate.0 })),
         ]);
@@ -73,7 +80,7 @@ pub(super) fn describe(session: &Session, holder: &Address, object: Option<&Know
         lines.push(("sponsor", format!("{}, whose gas and rates these are", info.sponsor.0)));
     }
     if info.waits_for_gas {
-        lines.push(("waiting", "scheduled calls wait for gas; `object fund --gas` buys more".to_owned()));
+        lines.push(("waiting", format!("scheduled calls wait for gas. {}", refill(session, &info))));
     }
     let mut methods = BTreeMap::new();
     for (method, all) in costs {
@@ -118,6 +125,43 @@ fn calls_left(info: &GasInfo, each: u64) -> [u64; 2] {
     })
 }
 
+/// Names the command that buys an object as much gas as a new one gets.
+fn refill(session: &Session, info: &GasInfo) -> String {
+    let price = session.price_of_gas(FIRST_GAS).map_or("MONEY".to_owned(), |price| price.to_string());
+    format!("Anybody can refill it: smt-node object fund {} --gas {price}", one_line(&info.sponsor.0))
+}
+
+/// Why an object may not pay for the signer's call. A simulation does not check that, and no node tells who is a member.
+pub(super) fn warning(session: &Session, signer: &Signing, object: &Known) -> Result<Option<String>, Failure> {
+    let info = session.gas(&object.address)?;
+    if info.balance.0 < CALL_GAS {
+        return Ok(Some(format!(
+            "the object has too little gas, so the call needs --own-gas. {}",
+            refill(session, &info)
+        )));
+    }
+    let key = session.show(&signer.key.public().address());
+    let is_owner = !object.info.sealed && object.info.owner == Some(key.into());
+    let text = "the object has no gas for guests, so the call needs --own-gas unless your key is a member";
+    Ok((!is_owner && calls_left(&info, 1)[1] == 0).then(|| text.to_owned()))
+}
+
+/// If an object has not paid for a call, replaces the node's general advice with commands for this object.
+pub(super) fn advise(session: &Session, object: &Address, mut failure: Failure) -> Failure {
+    let is_unpaid = [ErrorKind::NoGas, ErrorKind::RateUsedUp].iter().any(|kind| failure.kind == kind.word());
+    let is_unpaid = is_unpaid && failure.fields.get("refused") != Some(&json!(true));
+    let Some(Ok(info)) = is_unpaid.then(|| session.gas(object)) else { return failure };
+    let remedy = match failure.fields.get("retry_after_ms").and_then(Value::as_u64) {
+        Some(wait_ms) => format!("Repeat the command in {} s, or give it a longer --timeout.", wait_ms.div_ceil(1_000)),
+        None if failure.message.contains("object fund") => refill(session, &info),
+        None => format!("Its owner can raise the rate with `smt-node object sponsor {}`.", one_line(&info.sponsor.0)),
+    };
+    let cause = failure.message.split(". ").next().unwrap_or_default();
+    failure.message = format!("{cause}.\n{remedy}\nTo pay for the call yourself, add --own-gas.");
+    failure.fields.remove("message");
+    failure
+}
+
 fn rates_text(Rates { member, guests }: Rates) -> String {
     format!("{member} gas a second for each member, and {guests} for all guests together")
 }
@@ -159,7 +203,9 @@ pub(super) fn is_worth_releasing(session: &Session, holder: &Address) -> Result<
 pub(super) fn warn_if_shared(session: &Session, object: &Address) -> Result<(), Failure> {
     let GasInfo { address, sponsor, .. } = session.gas(object)?;
     if sponsor != address {
-        say(&format!("The object uses the gas of {}. Afterwards it needs its own: `object fund --gas`.", sponsor.0));
+        say(&format!(
+            "The object uses the gas of {sponsor}. Afterwards it needs its own: `object fund {address} --gas MONEY`."
+        ));
     }
     Ok(())
 }

@@ -194,8 +194,13 @@ fn failure(error: Error) -> Failure {
     if error.is(&["invalid_value"]) {
         return usage(error.message);
     }
-    let exit = if error.retryable { Exit::Unfinished } else { Exit::Failed };
-    Failure::foreign(exit, &error.kind, &error.message).with("refused", error.refused)
+    // The library stops repeating at its timeout, but a rate recovers by itself.
+    let wait_ms =
+        error.details.get("retry_after_ms").and_then(|text| text.parse::<u64>().ok()).filter(|_| !error.refused);
+    let exit = if error.retryable || wait_ms.is_some() { Exit::Unfinished } else { Exit::Failed };
+    let mut failure = Failure::foreign(exit, &error.kind, &error.message).with("refused", error.refused);
+    failure.fields.extend(wait_ms.map(|wait| ("retry_after_ms".to_owned(), wait.into())));
+    failure
 }
 
 /// The wallet's key for objects alone. The first command that signs or logs in creates it.

@@ -1,7 +1,7 @@
 //! Uploads programs, creates objects and upgrades them.
 
 use super::build::described;
-use super::cli::{Create, FirstSupplies, Publish};
+use super::cli::{Create, FIRST_UNITS, FirstSupplies, Publish};
 use super::gas;
 use super::operate::{PATIENCE, Signing};
 use super::preview::{self, Preview};
@@ -81,7 +81,11 @@ pub(super) fn prepare_upgrade(
 }
 
 /// The module if the signer has to publish it. And the bytes of an object's quota that it takes, because it is not the signer's program.
-fn standing<'a>(session: &Session, signer: &Signing, module: &'a [u8]) -> Result<(Option<&'a [u8]>, u64), Failure> {
+pub(super) fn standing<'a>(
+    session: &Session,
+    signer: &Signing,
+    module: &'a [u8],
+) -> Result<(Option<&'a [u8]>, u64), Failure> {
     let program = program_hash(module);
     if session.module(program, &session.registry()?).is_err() {
         return Ok((Some(module), 0));
@@ -95,7 +99,7 @@ fn standing<'a>(session: &Session, signer: &Signing, module: &'a [u8]) -> Result
     Ok((None, program_bytes))
 }
 
-fn upload(session: &Session, signer: &Signing, module: Option<&[u8]>) -> Result<(), Failure> {
+pub(super) fn upload(session: &Session, signer: &Signing, module: Option<&[u8]>) -> Result<(), Failure> {
     let Some(module) = module else { return Ok(()) };
     signer.announce(CALLS);
     signer.publish(&session.registry()?, module).map(drop)
@@ -117,7 +121,10 @@ fn create_from(
     yes: bool,
 ) -> Result<Report, Failure> {
     let arguments = init_arguments(session, module, arguments)?;
-    let supplies = Supplies { units: *units, gas: gas::first(session, *gas)? };
+    if session.prices().is_none() && (units.is_some() || gas.is_some()) {
+        say("--units and --gas have no effect, because storage and calls are free on this network.");
+    }
+    let supplies = Supplies { units: units.unwrap_or(FIRST_UNITS), gas: gas::first(session, *gas)? };
     let object = deploy(session, signer, (module, &arguments), supplies, (None, yes))?;
     let (address, program) = (session.show(&object), program_hash(module).to_string());
     let (gas_lines, gas) = gas::summary(session, &object);

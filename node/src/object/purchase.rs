@@ -17,6 +17,7 @@ use smt_types::crypto::SecretKey;
 use smt_types::gas::{CALL_GAS, LEAST_GAS};
 use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Amount};
+use smt_wallet::IntoFailure;
 
 /// The gas that a key needs for the calls of one command, apart from an upload. Even the last call is accepted only with `CALL_GAS`.
 const COMMAND_GAS: u64 = CALL_GAS + 16_000_000;
@@ -151,9 +152,9 @@ impl Purchase {
         signer: &Signing,
         (question, yes): (Option<&str>, bool),
     ) -> Result<Option<Box<dyn Reported>>, Failure> {
-        let fee = session.prices().map_or(0, |prices| prices.fee.0);
-        let amounts = self.storage.map(|(deposit, _)| deposit).into_iter().chain(self.gas);
-        let total = amounts.map(|amount| amount.0.saturating_add(fee)).fold(0, u64::saturating_add);
+        let storage = self.storage.map(|(deposit, target)| (deposit, funding_memo(&self.holder, Some(target))));
+        let gas = self.gas.map(|amount| (amount, gas_memo(&self.holder)));
+        let total = with_fees(session, storage.iter().chain(&gas));
         let offer = (total > 0).then(|| format!("Pay {total} in all?"));
         let questions: Vec<&str> = question.into_iter().chain(offer.as_deref()).collect();
         confirm(&questions.join(" "), yes || questions.is_empty())?;
@@ -162,38 +163,61 @@ impl Purchase {
         }
         // Computed here, so that a node cannot name another payee.
         let payee = if self.holder.is_object() { session.registry_for(&self.holder) } else { session.registry()? };
-        let (network, sponsor) = (session.pinned()?, sponsor(session, signer, total)?);
-        let buy = |amount, memo: String| {
+        let network = session.pinned()?;
+        // A payment that an interrupted command has signed is continued, and its money may have left already.
+        let can_pay = |payer: &Address| {
+            let open = network.journal(*payer).open_entries().map_err(IntoFailure::into_failure)?;
+            let is_new = |(amount, memo): &&(Amount, String)| {
+                let mut signed = open.iter().map(|entry| &entry.signed.payment);
+                !signed.any(|old| (old.payee, old.amount, &old.memo[..]) == (payee, *amount, memo.as_bytes()))
+            };
+            let due = with_fees(session, storage.iter().chain(&gas).filter(is_new));
+            Ok(balance_of(&session.remote, &session.show(payer))? >= due)
+        };
+        let is_covered = can_pay(&signer.key.public().address())?;
+        let sponsor = if is_covered { None } else { sponsor(signer, can_pay)? };
+        if !is_covered && sponsor.is_none() {
+            return Err(self.too_poor(session, signer, total));
+        }
+        let buy = |(amount, memo): (Amount, String)| {
             let request = Request::new(payee, amount, memo.into_bytes());
             match pay(network, &session.remote, sponsor.as_ref().unwrap_or(&signer.key), &request, PATIENCE) {
                 Ok((paid, _)) => Ok(paid.reported),
                 // Somebody else has bought the units meanwhile, and the registry returns the deposit.
                 Err(mut refused) if refused.kind == "already_funded" => Ok(refused.reported.take()),
-                Err(failure) => Err(self.explain(session, signer, total, failure)),
+                Err(failure) => Err(failure),
             }
         };
-        if let Some((deposit, target)) = self.storage {
-            buy(deposit, funding_memo(&self.holder, Some(target)))?.map_or(Ok(()), |payment| payment.note())?;
+        if let Some((payment, (_, target))) = storage.zip(self.storage) {
+            buy(payment)?.map_or(Ok(()), |payment| payment.note())?;
             if session.quota(&self.holder)?.units < target {
                 let text = "the price has risen, so the deposit has bought fewer units. Repeat the command to buy what is missing";
                 return Err(Failure::text(Exit::Unfinished, "not_funded", text));
             }
         }
-        self.gas.map_or(Ok(None), |amount| buy(amount, gas_memo(&self.holder)))
+        gas.map_or(Ok(None), buy).map_err(|mut failure| {
+            if let Some((deposit, _)) = self.storage {
+                failure.message.push_str(&format!(
+                    "\nThe storage is bought, with a deposit of {deposit}. Repeat the command for the gas, or let the owner get the \
+                     deposit back: smt-node object release {}",
+                    session.show(&self.holder)
+                ));
+                return failure.with("deposit", deposit.to_string());
+            }
+            failure
+        })
     }
 
     /// Says what to do if the key lacks money.
-    fn explain(&self, session: &Session, signer: &Signing, total: u64, failure: Failure) -> Failure {
-        if ![ErrorKind::InsufficientFunds, ErrorKind::UnknownAccount].iter().any(|kind| failure.kind == kind.word()) {
-            return failure;
-        }
+    fn too_poor(&self, session: &Session, signer: &Signing, total: u64) -> Failure {
         let (key, holder) = (session.show(&signer.key.public().address()), session.show(&self.holder));
         let faucet = if session.hrp == Hrp::Main { String::new() } else { format!(" (smt-node wallet faucet {key})") };
         let units = self.storage.map(|(_, target)| format!(" --units {target}")).unwrap_or_default();
         let gas = self.gas.map(|amount| format!(" --gas {amount}")).unwrap_or_default();
+        let unit = if self.gas.is_some() { "\n--gas takes an amount of money, not of gas." } else { "" };
         let text = format!(
-            "the key {key} has too little money to pay {total}. Send it money{faucet}, sign with another key (--from NAME), or let \
-             somebody else pay: smt-node object fund {holder}{units}{gas} --from NAME"
+            "the key {key} has too little money to pay {total}, so nothing was bought. Send it money{faucet}, sign with another key \
+             (--from NAME), or let somebody else pay: smt-node object fund {holder}{units}{gas} --from NAME{unit}"
         );
         Failure::text(Exit::Failed, ErrorKind::InsufficientFunds.word(), text)
     }
@@ -210,13 +234,20 @@ pub(super) fn gas_for(session: &Session, amount: Amount, balance: u64) -> Result
     Ok(gas)
 }
 
-/// The wallet's only key, if the user has named no key and only that one can pay `total`.
-fn sponsor(session: &Session, signer: &Signing, total: u64) -> Result<Option<SecretKey>, Failure> {
+/// What payments cost together, given their amounts and memos.
+fn with_fees<'a>(session: &Session, payments: impl Iterator<Item = &'a (Amount, String)>) -> u64 {
+    let fee = session.prices().map_or(0, |prices| prices.fee.0);
+    payments.map(|(amount, _)| amount.0.saturating_add(fee)).fold(0, u64::saturating_add)
+}
+
+/// The wallet's only key, if the user has named no key and that one can pay.
+fn sponsor(
+    signer: &Signing,
+    can_pay: impl Fn(&Address) -> Result<bool, Failure>,
+) -> Result<Option<SecretKey>, Failure> {
     let Some(passphrase) = &signer.sponsor else { return Ok(None) };
     let Ok(own) = only_key(&signer.wallet_dir) else { return Ok(None) };
-    let can_pay =
-        |address: &Address| balance_of(&session.remote, &session.show(address)).map(|balance| balance >= total);
-    if can_pay(&signer.key.public().address())? || !can_pay(&own.address)? {
+    if !can_pay(&own.address)? {
         return Ok(None);
     }
     say(&format!("Your wallet's key {} pays.", own.name));

@@ -59,8 +59,11 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
             lines.push(("error", format!("{} ({})", error.message, error.kind.word())));
         }
     }
-    lines
-        .push(("storage", format!("{} of {} KiB", quota.used_bytes.0.div_ceil(1 << 10), quota.capacity_bytes.0 >> 10)));
+    let (used, capacity) = (quota.used_bytes.0, quota.capacity_bytes.0);
+    // A key buys only what its programs take, so its quota is always nearly full.
+    let is_nearly_full = object.is_some() && used > (capacity / 10).saturating_mul(9);
+    let flag = if is_nearly_full { ", nearly full: calls that store more will soon fail" } else { "" };
+    lines.push(("storage", format!("{} of {} KiB{flag}", used.div_ceil(1 << 10), capacity >> 10)));
     let mut gas = Value::Null;
     if let Some(prices) = session.prices() {
         let price = quota.price.map_or("sold out".to_owned(), |price| format!("{} a unit", price.0));
@@ -74,7 +77,7 @@ pub(super) fn show(session: &Session, holder: &Address) -> Result<Report, Failur
     lines.extend(quota.programs.iter().map(|program| ("program", program.to_string())));
     Ok(Report::new(
         gas::labelled(lines),
-        json!({ "object": object.map(|object| object.info), "quota": quota, "gas": gas }),
+        json!({ "object": object.map(|object| object.info), "quota": quota, "nearly_full": is_nearly_full, "gas": gas }),
     ))
 }
 
@@ -151,8 +154,20 @@ pub(super) fn remove(session: &Session, signer: &Signing, flags: &Remove) -> Res
         Some(program) => (remove_program(session, signer, program, flags.yes)?, format!("removed program {program}")),
         None => (remove_object(session, signer, &flags.name, flags.yes)?, format!("removed {}", flags.name)),
     };
-    // A removed object's gas has joined the key's, and the registry releases only whole balances.
-    pay_back(session, signer, &key, (freed, gas::is_worth_releasing(session, &key)?), &done)
+    // A removed object's gas has joined the key's, and the registry releases only whole balances. Removing a program takes gas too.
+    let keeps_gas = session.prices().is_some() && !session.quota(&key)?.programs.is_empty();
+    let with_gas = !keeps_gas && gas::is_worth_releasing(session, &key)?;
+    let mut report = pay_back(session, signer, &key, (freed, with_gas), &done)?;
+    if keeps_gas {
+        let (quota, gas) = (session.quota(&key)?, gas::priced(session, session.gas(&key)?.balance.0));
+        let commands: String = quota.programs.iter().map(|hash| format!("\n  smt-node object remove {hash}")).collect();
+        report.human.push_str(&format!(
+            "\nYour key still has a deposit of {} locked for its programs. Remove those that none of your objects runs:{commands}\n\
+             It keeps {gas}. Removing the last program pays that out, and so does `object release --gas`.",
+            quota.deposit.0
+        ));
+    }
+    Ok(report)
 }
 
 /// Returns how many units this frees in the key's quota.

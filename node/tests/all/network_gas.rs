@@ -1,10 +1,11 @@
 //! Gas on the command line, against `smt-node dev --public-limits`.
 
 use crate::network_programs::{module, object};
-use crate::support::net::{Endpoint, Net, Process, turn};
+use crate::support::net::{Endpoint, Net, PROGRAM, Process, turn};
 use serde_json::{Value, json};
 use smt_types::ShardAddress;
 use smt_types::gas::{CALL_GAS, FEE_GAS};
+use std::process::Command;
 
 /// Somebody with a wallet, and perhaps with one of the network's funded keys.
 struct User<'a> {
@@ -34,6 +35,19 @@ impl<'a> User<'a> {
         let answer = self.run(line);
         assert_eq!(answer["ok"], true, "{line}: {answer}");
         answer
+    }
+
+    fn command(&self, line: &str) -> Command {
+        let mut command = Command::new(PROGRAM);
+        command.args(["object", "--rpc", self.endpoint.client.url(), "--wallet-dir"]).arg(self.wallet.path());
+        command.args(line.split(' ')).args(&self.flags);
+        command
+    }
+
+    /// The exit code, and all that the command prints for people.
+    fn prints(&self, line: &str) -> (Option<i32>, String) {
+        let output = self.command(line).output().unwrap();
+        (output.status.code(), String::from_utf8([output.stderr, output.stdout].concat()).unwrap())
     }
 
     /// Returns the error as text.
@@ -69,19 +83,22 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         let (start, publish) = (balance(), format!("publish {} --yes", module("counter").display()));
         let least = 64 * fee;
         assert!(owner.fails(&format!("{publish} --gas {}", least - 1), "usage").contains(&format!("at least {least}")));
-        assert_eq!(balance(), start);
+        assert!(owner.fails(&format!("{publish} --gas {start}"), "insufficient_funds").contains("not of gas"));
+        assert_eq!(balance(), start, "not even the storage was bought");
 
         // An interrupted command leaves what it has bought with the key, like this.
         owner.done(&format!("fund --gas {} --units 40 --yes", 3_000 * fee));
         let (before, made) = (balance(), owner.done(&publish));
         assert_eq!(balance(), before, "the key had all that it needs");
-        assert_eq!(made["gas"]["calls"], json!({ "members": "39000", "guests": "19000" }));
+        assert_eq!(made["gas"]["calls"], json!({ "members": "20000", "guests": "10000" }));
         let counter = text(&made["object"]);
         let (add, gas) = (format!("call {counter} add 2"), || guest.done(&format!("show {counter}"))["gas"].clone());
 
         let simulated = guest.done(&format!("{add} --simulate"));
         assert_eq!((&simulated["answer"], number(&gas()["balance"])), (&json!(2), 2_000 * FEE_GAS));
         assert_eq!(guest.done(&add)["answer"], 2);
+        let warning = |user: &User| user.done(&format!("{add} --simulate"))["warning"].clone();
+        assert_eq!(warning(&guest), Value::Null);
         let cost = 2_000 * FEE_GAS - number(&gas()["balance"]);
         assert_eq!(number(&gas()["methods"]["add"]), cost);
         assert!(cost.abs_diff(number(&simulated["gas"])) < cost / 10, "{cost}, {simulated}");
@@ -90,6 +107,7 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         assert_eq!(owner.done(&format!("sponsor {counter} --guests 0"))["member_rate"], "1000000");
         assert!(guest.fails(&add, "no_gas").contains("object sponsor"));
         assert_eq!(gas()["calls"]["guests"], "0");
+        assert!(text(&warning(&guest)).contains("no gas for guests") && warning(&owner).is_null());
         let (own, left) = (format!("{add} --own-gas"), gas()["balance"].clone());
         assert!(guest.fails(&format!("{own} --yes"), "insufficient_funds").contains("--gas"));
         payer.fails(&own, "usage");
@@ -102,7 +120,10 @@ fn a_developer_sees_what_calls_cost_and_decides_who_pays() {
         guest.done("call table put shape round");
 
         owner.done(&format!("release {counter} --gas"));
-        owner.fails(&add, "no_gas");
+        let (refusal, refill) = (owner.fails(&add, "no_gas"), format!("object fund {counter} --gas {}", 2_000 * fee));
+        assert!(refusal.contains(&refill) && refusal.matches(" pay ").count() == 1, "{refusal}");
+        assert!(text(&warning(&owner)).contains(&refill));
+        assert!(owner.prints(&format!("fund {counter}")).1.contains("<--units <N>|--gas <MONEY>>"));
         for total in [200, 400] {
             let funded = payer.done(&format!("fund {counter} --gas {} --yes", 200 * fee));
             assert_eq!(number(&funded["gas"]["balance"]), total * FEE_GAS);
@@ -144,7 +165,55 @@ fn objects_of_others_pay_for_a_program_so_its_publisher_gets_everything_back() {
         publisher.done(&format!("publish {chat2} --upgrade {} --yes", text(&second["object"])));
 
         let gas = number(&other.done(&format!("show {copy}"))["gas"]["balance"]);
-        let removed = other.done(&format!("remove {copy} --yes"));
-        assert!(number(&removed["paid"]) > gas / FEE_GAS * fee, "{removed}");
+        let (_, removed) = other.prints(&format!("remove {copy} --yes"));
+        let key = other.done("show");
+        assert!(removed.contains(&format!("object remove {}", text(&key["quota"]["programs"][0]))), "{removed}");
+        assert!(number(&key["gas"]["balance"]) > gas, "a key with a program keeps the gas: {key}");
+        assert!(number(&other.done("release --gas")["paid"]) > gas / FEE_GAS * fee);
+    });
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn a_user_learns_that_a_rate_or_the_storage_runs_out() {
+    on_a_priced_network(|net, _| {
+        let (owner, guest) = (User::funded(net, 0), User::without_money(net));
+        let made = owner.done(&format!("publish {} --yes", module("counter").display()));
+        let counter = text(&made["object"]);
+        let add = format!("call {counter} add 1");
+
+        // At this rate, one call takes about ten seconds to repay, and the burst covers only the first.
+        let cost = number(&guest.done(&format!("{add} --simulate"))["gas"]);
+        owner.done(&format!("sponsor {counter} --guests {}", cost / 10));
+        let hasty = format!("{add} --timeout 3");
+        let refused = (0..9).map(|_| guest.run(&hasty)).find(|answer| answer["ok"] == false).unwrap();
+        assert!(refused["kind"] == "rate_used_up" && refused["retryable"] == true, "{refused}");
+        assert!(refused["retry_after_ms"].is_u64() && text(&refused["message"]).contains("Repeat the command in"));
+        guest.done(&add);
+        let (code, printed) = guest.prints(&add);
+        assert!(code == Some(0) && printed.contains("Waiting up to 30 s"), "{printed}");
+
+        let made = owner.done(&format!("publish {} --units 1 --yes", module("chat").display()));
+        let room = text(&made["object"]);
+        let is_flagged = || owner.prints(&format!("show {room}")).1.contains("nearly full");
+        assert!(!is_flagged());
+        let post = format!("call {room} post {}", "x".repeat(500));
+        let refused = (0..99).map(|_| owner.run(&post)).find(|answer| answer["ok"] == false).unwrap();
+        assert!(refused["kind"] == "state_full" && is_flagged(), "{refused}");
+    });
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn a_repeated_purchase_continues_a_payment_whose_money_has_left() {
+    on_a_priced_network(|net, fee| {
+        let balance = || net.endpoints[0].account(net.person(ShardAddress::ROOT, 0)).unwrap().balance.0;
+        let (user, fund) = (User::funded(net, 0), format!("fund --gas {} --yes", balance() - fee));
+        // A command that cannot print its outcome leaves the payment open in the journal.
+        let full = std::fs::File::create("/dev/full").unwrap();
+        assert!(!user.command(&fund).stdout(full).status().unwrap().success());
+        assert_eq!(balance(), 0);
+        user.done(&fund);
+        user.fails(&fund, "insufficient_funds");
     });
 }

@@ -334,11 +334,7 @@ fn new_budgets_need_a_quorum_reach_followers_and_survive_a_restart() {
     output(home.genesis(&flags).current_dir(&home.dir)).unwrap();
     let mut site = Site::start(home, Vec::new());
     site.run("follower", FOLLOW);
-    site.refuses(
-        "root-0",
-        "budgets approve --bytes-per-second 4MiB --confirm",
-        "already has budgets of 100000000 fuel",
-    );
+    site.refuses("root-0", "budgets approve --confirm", "name --fuel-per-second");
     site.refuses("root-0", "budgets approve --fuel-per-second 5 --confirm", "must be between");
     site.refuses("root-0", "budgets withdraw", "no open approval");
     let approve = |fuel: u64| format!("smt-node budgets approve --fuel-per-second {fuel} --state $state --confirm");
@@ -363,6 +359,8 @@ fn new_budgets_need_a_quorum_reach_followers_and_survive_a_restart() {
     // They can fall again, and what is not named stays.
     all[1..].iter().for_each(|machine| drop(site.at(machine, &approve(50_000_000))));
     site.until_status("follower", "objects have budgets of 50000000 fuel and 8388608 bytes");
+    site.until_status("root-0", "objects have budgets of 50000000 fuel");
+    assert!(site.at("root-0", &approve(50_000_000)).contains("already has these budgets"), "after the quorum");
     assert_eq!(site.seats("follower").budgets.number, 2);
     site.check_nobody_is_blamed();
 }

@@ -156,7 +156,7 @@ fn object_dev_follows_a_path_dependency_and_its_network_ends_with_its_parent() {
 #[ignore = "slow: scripts/test networks"]
 fn object_dev_buys_storage_and_gas_without_asking() {
     let log = develop(&["--public-limits"]);
-    assert!(log.contains("about 39000 by members"), "{log}");
+    assert!(log.contains("about 20000 by members"), "{log}");
 }
 
 /// Runs `object dev` through an error and an upgrade, on a network with these flags. Returns what it has printed.

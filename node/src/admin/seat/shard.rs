@@ -116,20 +116,18 @@ impl Shard {
         Ok(())
     }
 
-    /// The budgets that follow the present ones, with these rates.
-    pub(super) fn next_budgets(&self, fuel: Option<u64>, bytes: Option<u64>) -> anyhow::Result<Budgets> {
+    /// The budgets that follow the present ones, with these rates. `None` if the shard has these rates already.
+    pub(super) fn next_budgets(&self, fuel: Option<u64>, bytes: Option<u64>) -> anyhow::Result<Option<Budgets>> {
+        ensure!(fuel.or(bytes).is_some(), "name --fuel-per-second, --bytes-per-second or both");
         let old = Budgets::from(self.seats.budgets);
         let (fuel_per_second, bytes_per_second) =
             (fuel.unwrap_or(old.fuel_per_second), bytes.unwrap_or(old.bytes_per_second));
         let new = Budgets { fuel_per_second, bytes_per_second, ..old };
-        ensure!(
-            new != old,
-            "shard {} already has {}: name another --fuel-per-second or --bytes-per-second",
-            self.info.shard,
-            Name::Budgets(old)
-        );
+        if new == old {
+            return Ok(None);
+        }
         new.check()?;
-        Ok(Budgets { number: old.number.saturating_add(1), ..new })
+        Ok(Some(Budgets { number: old.number.saturating_add(1), ..new }))
     }
 
     /// The dry run: the shard as it is, and what a change would do.
