@@ -59,7 +59,7 @@ impl Honest {
         }
         (0..10).try_for_each(|_| owner.call(used, POST, &post()).map(drop))?;
 
-        let mut founder = Founder::new(owner, prices.fee)?;
+        let mut founder = Founder::new(owner, Some(prices))?;
         let (owner, pool) = (founder.user.clone(), founder.pool.address);
         owner.manage(Assign, pool, &[(POOL_UNITS - 1).into()])?;
         owner.manage(GiveGas, pool, &[smt_pool::FIRST_GAS])?;

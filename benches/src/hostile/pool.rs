@@ -4,18 +4,22 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow, ensure};
 use ciborium::Value as Cbor;
+use smt_base::clock::Clock;
 use smt_harness::eventually;
 use smt_ledger::objects::{NO_ARGUMENTS, RegistryMethod};
-use smt_pool::{Data, Draft, Head, Log, Order, Pool, SpendingKey, Transfer, VerifyingKey, insecure};
-use smt_types::{Address, Amount, Digest};
+use smt_pool::{Data, Draft, HEAD, Head, Log, Order, Pool, SpendingKey, Terms, Transfer, VerifyingKey, insecure};
+use smt_types::{Address, Amount, Prices};
 
 use super::user::{User, bytes};
 
-/// The pool's getter for its head.
-const HEAD: u32 = 2;
+/// A deposit that pays the fees of many thousand transfers, at the highest prices of a development network.
+const DEPOSIT: Amount = Amount(1 << 38);
 
-/// A deposit that pays for the gas of a million transfers, at the highest fee of a development network.
-const DEPOSIT: Amount = Amount(1 << 36);
+/// The attackers buy a little over half of the shard's storage, which doubles its price eight or nine times.
+const DOUBLINGS: u8 = 10;
+
+/// A forger's transfers are valid for so much longer than a wallet's, because all are made from one draft.
+const LONGER_MS: u64 = 50 * 60_000;
 
 /// Longest wait for an entry of the pool's log.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -28,17 +32,24 @@ pub(crate) struct Founder {
 }
 
 impl Founder {
-    /// Publishes the program and creates an empty pool. `fee` is the network's.
-    pub(crate) fn new(user: User, fee: Amount) -> Result<Founder> {
-        let terms = smt_pool::terms(&Digest::ZERO, &VerifyingKey::development(), Amount::ZERO);
+    /// Publishes the program and creates an empty pool, which the user owns.
+    pub(crate) fn new(user: User, prices: Option<Prices>) -> Result<Founder> {
+        let (fee, unit_price) = prices.map_or((Amount::ZERO, 0), |prices| (prices.fee, prices.unit_price.0));
+        let key = VerifyingKey::development().as_bytes().to_vec();
+        let terms = Terms { network: [0; 32], key, proving_key: [0; 32], unit_price };
         let arguments = [user.publish(smt_pool::PROGRAM)?, bytes(&terms.to_arguments())];
         let address = Address(decode(&user.call(user.registry, RegistryMethod::Create as u32, &arguments)?)?);
-        Ok(Founder { pool: Pool { address, terms, fee }, user, key: SpendingKey::from_seed(&[1; 32]) })
+        Ok(Founder {
+            pool: Pool { address, terms, fee, doublings: DOUBLINGS },
+            user,
+            key: SpendingKey::from_seed(&[1; 32]),
+        })
     }
 
     /// Puts money into the pool.
     pub(crate) fn deposit(&mut self) -> Result<()> {
-        self.user.pay(self.pool.address, DEPOSIT, self.key.viewing_key().deposit_memo(&[0; 32]).into())
+        let memo = self.key.viewing_key().deposit_memo(&self.user.address(), &[0; 32], DOUBLINGS);
+        self.user.pay(self.pool.address, DEPOSIT, memo.into())
     }
 
     fn read<T: Data>(&self, method: u32, arguments: &[u8]) -> Result<T> {
@@ -57,10 +68,11 @@ impl Founder {
     /// Drafts a payment from a log of so many entries, which fit one page.
     pub(crate) fn forger(&self, entries: usize) -> Result<Forger> {
         let head = self.head(entries)?;
-        let log = Log::new(self.read(smt_pool::ENTRIES, &smt_pool::entries_arguments(0))?, &head)?;
+        let log = Log::new(self.read(smt_pool::ENTRIES, &(0u32,).to_bytes())?, &head)?;
         let payee = SpendingKey::from_seed(&[2; 32]).viewing_key().address();
         let order = Order::Send { payee, amount: Amount(5), memo: String::new() };
-        let draft = Draft::new(&self.pool, &log, &self.key, &log.scan(&self.key.viewing_key()), &order)?;
+        let time_ms = (Clock::start().now() / 1_000).saturating_add(LONGER_MS);
+        let draft = Draft::new(&self.pool, &log, &self.key, &log.scan(&self.key.viewing_key()), &order, time_ms)?;
         Ok(Forger { pool: self.pool.clone(), log, draft, entries })
     }
 }

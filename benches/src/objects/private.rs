@@ -11,7 +11,7 @@ use anyhow::{Context, Result};
 use serde_json::json;
 use smt_pool::{Prover, Transfer};
 use smt_types::crypto::SecretKey;
-use smt_types::{Amount, NetworkId, ShardAddress};
+use smt_types::{NetworkId, ShardAddress};
 
 use super::{Answered, Bench, CLIENTS, Kind, median};
 use crate::hostile::pool::{self, Founder};
@@ -52,7 +52,7 @@ impl Payer {
         let (network, endpoints) = (bench.clients.first().context("no clients")?.network, bench.endpoints());
         let account = smt_genesis::load_account(1, ShardAddress::ROOT, 3 * CLIENTS);
         let user = User::new(account, network, *endpoints.first().context("no endpoints")?);
-        let mut founder = Founder::new(user, Amount::ZERO)?;
+        let mut founder = Founder::new(user, None)?;
         founder.deposit()?;
         Ok(Payer { founder, network, endpoints })
     }

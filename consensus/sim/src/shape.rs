@@ -122,6 +122,7 @@ fn build(level: u8, replicas: usize, limits: Limits) -> Shape {
         fee_accounts: Bounded::truncated(fee_accounts),
         access: smt_types::Access::Open,
         currency: None,
+        pool: None,
     };
     let state = GenesisState::build(&genesis, &committees).expect("the genesis is well formed");
     let network = Network {

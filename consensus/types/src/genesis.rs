@@ -59,6 +59,20 @@ impl VerifyingKeys {
     }
 }
 
+/// Bytes of the shielded pool's verifying key, as the host function `groth16_verify` takes it.
+pub const POOL_KEY_BYTES: usize = 576;
+
+/// What a genesis says about its network's one shielded pool. The pool's address follows from it (`docs/internals/pool.md`).
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct NamedPool {
+    /// The hash of the pool's program.
+    pub program: Digest,
+    /// The key with which the pool verifies transfers.
+    pub verifying_key: [u8; POOL_KEY_BYTES],
+    /// The hash of the proving key's file, which the pool stores for its users.
+    pub proving_key: Digest,
+}
+
 /// What a network is for, and with it under which keys the proofs of its state are verified.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Purpose {
@@ -124,36 +138,51 @@ pub struct Genesis {
     pub fee_accounts: Bounded<Address, 19_683>,
     /// Whether the network is open or closed.
     pub access: Access,
-    /// The name and decimals of its money, if it has them. They end the file, after the byte 2.
+    /// The name and decimals of its money, if it has them. They follow the byte 2.
     #[borsh(serialize_with = "write_currency")]
     pub currency: Option<Currency>,
+    /// Its shielded pool, if it has one. That ends the file, after the byte 3. A development network has a pool even without this.
+    #[borsh(serialize_with = "write_pool")]
+    pub pool: Option<Box<NamedPool>>,
 }
 
 fn write_currency<W: io::Write>(currency: &Option<Currency>, writer: &mut W) -> io::Result<()> {
     currency.map_or(Ok(()), |currency| (2u8, currency).serialize(writer))
 }
 
+fn write_pool<W: io::Write>(pool: &Option<Box<NamedPool>>, writer: &mut W) -> io::Result<()> {
+    pool.as_ref().map_or(Ok(()), |pool| (3u8, pool).serialize(writer))
+}
+
+/// The byte that announces the next optional part of a genesis file, or `None` at its end.
+fn next_tag(reader: &mut impl io::Read) -> io::Result<Option<u8>> {
+    let mut tag = [0];
+    reader.read(&mut tag).map(|count| tag.first().copied().filter(|_| count == 1))
+}
+
 impl BorshDeserialize for Genesis {
     fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Genesis> {
         let (network, purpose, level, epoch_ms, committees, accounts, faucets, rules, limits, fee_accounts) =
             BorshDeserialize::deserialize_reader(reader)?;
-        let mut next_tag = || {
-            let mut tag = [0];
-            reader.read(&mut tag).map(|count| (count == 1).then_some(tag))
-        };
-        let (access, tag) = match next_tag()? {
-            Some([1]) => (Access::Closed, next_tag()?),
+        let (access, tag) = match next_tag(reader)? {
+            Some(1) => (Access::Closed, next_tag(reader)?),
             tag => (Access::Open, tag),
         };
-        let currency = match tag {
+        let (currency, tag) = match tag {
+            Some(2) => (Some(Currency::deserialize_reader(reader)?), next_tag(reader)?),
+            tag => (None, tag),
+        };
+        let pool = match tag {
             None => None,
-            Some([2]) => Some(Currency::deserialize_reader(reader)?),
+            Some(3) => Some(Box::deserialize_reader(reader)?),
             Some(_) => {
-                return Err(crate::codec::invalid("only the access and the currency may follow the fee accounts"));
+                return Err(crate::codec::invalid(
+                    "only the access, the currency and the pool may follow the fee accounts",
+                ));
             }
         };
         let simplest = Genesis::development(network, level, committees, accounts);
-        Ok(Genesis { purpose, epoch_ms, faucets, rules, limits, fee_accounts, access, currency, ..simplest })
+        Ok(Genesis { purpose, epoch_ms, faucets, rules, limits, fee_accounts, access, currency, pool, ..simplest })
     }
 }
 
@@ -229,6 +258,7 @@ impl Genesis {
             fee_accounts: Bounded::default(),
             access: Access::Open,
             currency: None,
+            pool: None,
         }
     }
 
@@ -389,15 +419,33 @@ mod tests {
         let base = Genesis::development(NetworkId(7), 0, Bounded::default(), Bounded::default());
         let read = |end: &[u8]| Genesis::from_bytes(&[base.to_bytes().as_slice(), end].concat(), MAX_GENESIS_BYTES);
         let (closed, named) = (b"\x01".as_slice(), b"\x02\x02\0\0\0Au\x06".as_slice());
+        let pool =
+            NamedPool { program: Digest([4; 32]), verifying_key: [5; POOL_KEY_BYTES], proving_key: Digest([6; 32]) };
+        let pooled = [&[3][..], &[4; 32], &[5; POOL_KEY_BYTES], &[6; 32]].concat();
+        let pooled = pooled.as_slice();
         for (access, first) in [(Access::Open, [].as_slice()), (Access::Closed, closed)] {
             for (currency, second) in [(None, [].as_slice()), ("Au:6".parse().ok(), named)] {
-                let (genesis, end) = (Genesis { access, currency, ..base.clone() }, [first, second].concat());
-                assert!(genesis.to_bytes().ends_with(&end));
-                assert_eq!(read(&end), Ok(genesis));
+                for (pool, third) in [(None, [].as_slice()), (Some(Box::new(pool.clone())), pooled)] {
+                    let (genesis, end) =
+                        (Genesis { access, currency, pool, ..base.clone() }, [first, second, third].concat());
+                    assert_eq!(genesis.to_bytes(), [base.to_bytes().as_slice(), &end].concat());
+                    assert_eq!(read(&end), Ok(genesis));
+                }
             }
         }
-        let invalid: [&[u8]; 4] = [b"\0", b"\x02", b"\x02\0\0\0\0\x06", b"\x02\x02\0\0\0A\0\x06"];
-        let misplaced = [[closed, closed], [named, closed], [named, named]].map(|parts| parts.concat());
+        let short = pooled.split_last().unwrap().1;
+        let invalid: [&[u8]; 7] =
+            [b"\0", b"\x02", b"\x02\0\0\0\0\x06", b"\x02\x02\0\0\0A\0\x06", b"\x03", b"\x04", short];
+        let misplaced = [
+            [closed, closed],
+            [named, closed],
+            [named, named],
+            [pooled, closed],
+            [pooled, named],
+            [pooled, pooled],
+            [pooled, b"\0"],
+        ];
+        let misplaced = misplaced.map(|parts| parts.concat());
         for end in invalid.map(<[u8]>::to_vec).iter().chain(&misplaced) {
             assert!(read(end).is_err(), "{end:?}");
         }

@@ -23,7 +23,7 @@ pub enum RegistryMethod {
     Publish = 2,
     /// `create(program)`, `create(program, arguments)` with the bytes of the CBOR array for `init`, or `create(program, arguments, near)` with
     /// an address whose family the object joins. It answers the object's address. With prices, it moves the units that the object needs from the
-    /// caller's quota. A program may `call` this method, and no other.
+    /// caller's quota. A program may `call` this method.
     Create = 3,
     /// `upgrade(object, program)`.
     Upgrade = 4,
@@ -49,6 +49,12 @@ pub enum RegistryMethod {
     ReleaseGas = 14,
     /// `set_rates(object, member, guests)`: sets how much gas a second the caller's object spends on each member and on all guests.
     SetRates = 15,
+    /// `found(program, arguments, guests)`: creates a sealed object without an owner, which spends `guests` gas a second on its guests.
+    /// Its address follows from these three and the shard, so its users need not trust the caller. It can never be destroyed.
+    Found = 16,
+    /// `storage(holder)`: a getter that answers the bytes which the holder may store, and the deposit for the shard's next unit. That is
+    /// 0 if no unit is for sale. A program may `call` this method.
+    Storage = 17,
 }
 
 /// The hash that names a program.

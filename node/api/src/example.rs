@@ -153,6 +153,7 @@ pub fn genesis() -> (Genesis, GenesisState) {
         fee_accounts: Bounded::default(),
         access: smt_types::Access::Open,
         currency: None,
+        pool: None,
     };
     let committees = genesis.check().expect("nine replicas with different seeds are three committees");
     let state = GenesisState::build(&genesis, &committees).expect("three balances make a state");

@@ -9,7 +9,7 @@ export const CALL_GAS = 64_000_000n;
 /** A purchase must leave at least this much. */
 export const LEAST_GAS = 2n * CALL_GAS;
 /** About what a chat message costs. */
-export const SIMPLE_CALL_GAS = 100_000n;
+export const SIMPLE_CALL_GAS = 190_000n;
 
 /** Reply of `smt_getGas`. */
 export interface GasInfo {

@@ -4,5 +4,5 @@ import "./verify/verify.css";
 export { ProofChip, TrustAlerts } from "./verify/alerts.js";
 export { EndpointForm } from "./verify/endpoint-form.js";
 export { Claim, Statement, Unverified } from "./verify/marks.js";
-export { ProofDate, ProofPage, Unproven } from "./verify/proof-page.js";
+export { ProofDates, ProofPage, Unproven } from "./verify/proof-page.js";
 export * from "./verify/verified.js";

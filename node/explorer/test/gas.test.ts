@@ -67,7 +67,7 @@ describe("a network with prices", { skip: skip || skipBrowser }, () => {
       await tab.keyboard.type("5000\n");
       await shows(tab, "answer-buy-gas", "too_little");
       await press(tab, "buy-gas", "Buy gas", { "-pay": "500000" });
-      await Promise.all([shows(tab, "answer-buy-gas", "has bought gas"), shows(tab, "gas-left", "500\u00a0000For about 19\u00a0000 simple calls")]);
+      await Promise.all([shows(tab, "answer-buy-gas", "has bought gas"), shows(tab, "gas-left", "500\u00a0000For about 10\u00a0000 simple calls")]);
       await says(tab, /Kept for members1\s000\s000\s000 gas \(price 250\s000\)Each member1\s000\s000 gas a secondAll guests together4\s000\s000 gas/);
       assert.equal(await tab.locator("#gas-notice").count(), 0);
 

@@ -209,12 +209,24 @@ test("a proven payment has the proof's terms if the node withholds the receipt",
   const id = basename(net.one.payment.route);
   const { payment } = await call(net.url, "smt_getTransaction", { id });
   const [payer, payee] = [payment.payer, payment.payee].map((address) => Buffer.from(addressBytes(address)).toString("hex"));
-  const light = JSON.stringify({ time_us: "0", payment: { id, payer, payee, amount: "250", epoch: "1" } });
+  const light = JSON.stringify({ time_us: "0", oldest_us: "0", payment: { id, payer, payee, amount: "250", epoch: "1" } });
   const ask = amended({ smt_getPaymentProof: { light }, smt_getTransaction: { payment: { ...payment, amount: "900000000" } } });
   const { visit } = await replay(browser, { ...net.honest, ask, script });
   const [shown] = await visit([net.one.payment], { [`smt_getReceipt {"id":"${id}"}`]: { error: { code: 1, message: "gone", data: { kind: "pruned" } } } });
   assert.match(shown!.green.join(), /the payer has signed this payment/);
   assert.match(shown!.text, /FALSE \(amount\).*Amount250 verified.*order 0 reported/);
+}));
+
+test("a proof whose dates are far apart verifies nothing, and raises no alarm", options, () => browse(async (browser) => {
+  // This network has no prover, so the page takes JSON for the dates with which the light client refuses a file.
+  const refusal = '(file[0] === "{" ? (() => { throw new GapError(JSON.parse(file)); })() : undefined)';
+  const script = await scriptWith(/light\.ts$/, (source) => source.replace("remembered.get(name)", refusal));
+  const light = JSON.stringify({ time_us: String(Date.now() * 1000), oldest_us: "0", max_us: "60000000" });
+  const { visit } = await replay(browser, { ...net.honest, ask: amended({ smt_getPaymentProof: { light } }), script });
+  const [shown] = await visit([net.one.payment]);
+  assert.match(shown!.text, /does not verify this payment, because its dates are too far apart.*from genesis/);
+  assert.doesNotMatch(shown!.text, /FALSE/);
+  assert.doesNotMatch(shown!.green.join(), /the payer has signed this payment/);
 }));
 
 test("a receipt of a replaced committee is not green, even if the node hides the hand-over afterwards", options, () => browse(async (browser) => {

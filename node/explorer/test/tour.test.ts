@@ -98,7 +98,8 @@ test("search finds names, replicas, hashes and ordinals, and its error goes with
       await tab.waitForURL(({ hash }) => hash === `#/${route}`);
     }
     await tab.context().grantPermissions(["clipboard-read", "clipboard-write"]);
-    await tab.click("dt:text-is('From') + dd .copy");
+    // The page replaces the button once it has verified the receipt.
+    await tab.click("dt:text-is('From') + dd [data-claim] .copy");
     await tab.waitForFunction(() => document.querySelector("[aria-label=Copied]"));
     assert.equal(await tab.evaluate(() => navigator.clipboard.readText()), payment.payer);
 

@@ -11,7 +11,7 @@ use smt_base::durable;
 use smt_base::text::decode;
 use smt_types::address::AddressError;
 use smt_types::genesis::MAX_SEATS;
-use smt_types::genesis::{VERIFYING_KEY_BYTES, VerifyingKeys};
+use smt_types::genesis::{NamedPool, VERIFYING_KEY_BYTES, VerifyingKeys};
 use smt_types::{Access, Address, Amount, Currency, NetworkKind, ShardAddress};
 use std::collections::BTreeMap;
 use std::io;
@@ -52,6 +52,8 @@ pub struct Description {
     pub access: Access,
     /// The name and decimals of its money.
     pub currency: Option<Currency>,
+    /// Its shielded pool.
+    pub pool: Option<Box<NamedPool>>,
 }
 
 /// Why a description cannot be used.
@@ -83,6 +85,7 @@ struct File {
     operators: Vec<PathBuf>,
     verifying_key: Option<PathBuf>,
     join_verifying_key: Option<PathBuf>,
+    pool_key: Option<PathBuf>,
     faucet: Option<Faucet>,
     fee_accounts: Option<Vec<String>>,
     #[serde(default)]
@@ -129,6 +132,10 @@ impl Description {
         let key = |name: Option<PathBuf>| name.map(|name| read_key(&path.with_file_name(name))).transpose();
         let (step, join) = (key(file.verifying_key)?, key(file.join_verifying_key)?);
         description.verifying_keys = step.map(|step| Box::new(VerifyingKeys { step, join }));
+        if let Some(name) = file.pool_key {
+            let named = smt_pool::name_pool(&path.with_file_name(name), description.kind);
+            description.pool = Some(Box::new(named.map_err(|error| invalid(format!("pool_key: {error}")))?));
+        }
         Ok(description)
     }
 }
@@ -158,11 +165,16 @@ impl File {
         }
         // Errors and warnings repeat these names, and the description comes from somebody else.
         let is_plain = |name: &PathBuf| !name.to_string_lossy().contains(char::is_control);
-        if !self.operators.iter().chain(&self.verifying_key).chain(&self.join_verifying_key).all(is_plain) {
+        let keys = [&self.verifying_key, &self.join_verifying_key, &self.pool_key].into_iter().flatten();
+        if !self.operators.iter().chain(keys).all(is_plain) {
             return Err("the name of a file has a control character".to_owned());
         }
         if self.join_verifying_key.is_some() && self.verifying_key.is_none() {
             return Err("join_verifying_key needs verifying_key, the key of the circuit Step".to_owned());
+        }
+        if self.pool_key.is_some() && self.closed {
+            return Err("a closed network cannot have a pool_key, because it gives users no proofs of a pool's state"
+                .to_owned());
         }
         if self.faucet.is_some() && kind != NetworkKind::Test {
             return Err("only a test network can have a faucet".to_owned());
@@ -176,6 +188,7 @@ impl File {
             epoch_ms,
             operators: Vec::new(),
             verifying_keys: None,
+            pool: None,
             faucet: self.faucet.as_ref().map(|faucet| address("faucet", &faucet.account, kind)).transpose()?,
             accounts: self.balances(kind)?,
             limits: self.limits.wanted(kind)?,

@@ -103,6 +103,7 @@ fn with_terms(genesis: Genesis, description: &Description) -> Genesis {
         rules: Rules::OBJECTS,
         access: description.access,
         currency: description.currency,
+        pool: description.pool.clone(),
         faucets: Bounded::truncated(description.faucet.into_iter().collect()),
         fee_accounts: description.fee_accounts.clone().map_or(genesis.fee_accounts, Bounded::truncated),
         ..genesis

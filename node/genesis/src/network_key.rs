@@ -10,7 +10,7 @@ use smt_types::claim::Tiling;
 use smt_types::crypto::{Field, poseidon};
 use smt_types::genesis::{VERIFYING_KEY_BYTES, VerifyingKeys};
 use smt_types::{Digest, Genesis, NetworkKind, ShardAddress};
-use smt_verify::{Circuit, JOIN, Refused, Verified, VerifyingKey};
+use smt_verify::{Circuit, JOIN, MaxGap, Refused, Verified, VerifyingKey};
 use smt_zk::{Keys, recursion};
 use std::fmt;
 
@@ -170,7 +170,15 @@ impl LightKey {
     /// # Errors
     /// [`Refused`].
     pub fn verify(&self, file: &[u8], genesis: &Digest) -> Result<Verified, Refused> {
-        smt_verify::verify_under(&self.top, self.hash.as_bytes(), file, &genesis.0)
+        self.verify_within(file, genesis, MaxGap::DEFAULT)
+    }
+
+    /// As [`LightKey::verify`], with another limit on the gap between the file's dates.
+    ///
+    /// # Errors
+    /// [`Refused`].
+    pub fn verify_within(&self, file: &[u8], genesis: &Digest, max_gap: MaxGap) -> Result<Verified, Refused> {
+        smt_verify::verify_under_within(&self.top, self.hash.as_bytes(), file, &genesis.0, max_gap)
     }
 
     fn new(bytes: VerifyingKeys, hashes: [Field; 2], trust: Trust) -> Result<LightKey, NetworkKeyError> {

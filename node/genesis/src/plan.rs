@@ -160,6 +160,7 @@ impl Plan {
             limits,
             access: self.access,
             currency: self.currency,
+            pool: None,
             fee_accounts: Bounded::truncated(fee_seeds.values().map(|seed| address_of(seed)).collect()),
         };
         let (_, genesis_hash) = network_of(&genesis)?;

@@ -237,6 +237,7 @@ impl Shape {
             limits: Wanted { is_public: self.public_limits, ..Wanted::default() }.limits(supply, true),
             access: Access::closed_if(self.closed),
             currency: self.currency.map(|text| text.0),
+            pool: None,
             fee_accounts: Bounded::truncated(priced.map(|account| account.key.public().address()).collect()),
         }
     }

@@ -20,6 +20,14 @@ pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
     made.and_then(|()| durable::replace(path, bytes)).map_err(|error| Failure::file(path, &error))
 }
 
+/// Deletes a file durably, if it exists.
+pub(crate) fn remove(path: &Path) -> Result<(), Failure> {
+    match std::fs::remove_file(path).and_then(|()| path.parent().map_or(Ok(()), durable::sync_dir)) {
+        Err(error) if error.kind() != ErrorKind::NotFound => Err(Failure::file(path, &error)),
+        _ => Ok(()),
+    }
+}
+
 /// Locks a directory until the file is closed. Fails with `busy` if another command holds the lock.
 pub(crate) fn try_lock(dir: &Path) -> Result<File, Failure> {
     lock_with(dir, File::try_lock)
@@ -37,7 +45,7 @@ fn lock_with(dir: &Path, lock: fn(&File) -> Result<(), TryLockError>) -> Result<
         Err(TryLockError::WouldBlock) => Err(Failure::text(
             Exit::Unfinished,
             "busy",
-            "another command of this wallet is paying with this key or creating the pool; repeat this one later",
+            "another command of this wallet is paying with this key; repeat this one later",
         )),
         Err(TryLockError::Error(error)) => Err(Failure::file(dir, &error)),
     }

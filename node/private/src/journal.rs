@@ -2,24 +2,26 @@
 //!
 //! | file | content |
 //! | --- | --- |
-//! | `open` | the payments whose outcome no command has shown, oldest first |
-//! | `keys/<keyed hash of an idempotency key>` | its payment, once that is complete |
+//! | `open` | the payments whose outcome no command has shown, oldest first. It exists only if there are any |
+//! | `keys/<keyed hash of an idempotency key>` | its payment |
 //!
-//! Each file is a nonce and an XChaCha20-Poly1305 ciphertext, under a key that follows from the account's secret. So a stolen disk shows
-//! neither payees nor amounts. A command holds the directory's lock until it has printed its outcome.
+//! Each file is a nonce and an XChaCha20-Poly1305 ciphertext, under a key that follows from the account's private secret. So a stolen disk
+//! shows neither payees nor amounts. A command holds the directory's lock until it has printed its outcome.
 //!
 //! An idempotency key names one payment, public or private. So each kind looks for it in the other's journal, and holds this lock while it
-//! makes its own payment. Public payments share the lock.
+//! makes its own payment. Public payments share the lock. They lack the private secret, so the names of files follow from the public one.
 
 use crate::files;
-use crate::node::{pools_dir, retry};
+use crate::node::{pool_dir, retry};
 use borsh::{BorshDeserialize, BorshSerialize};
 use chacha20poly1305::aead::Aead as _;
 use chacha20poly1305::{KeyInit as _, XChaCha20Poly1305, XNonce};
 use smt_base::output::{Exit, Failure, Reported};
-use smt_types::{Address, Amount, Canonical};
+use smt_pool::Transfer;
+use smt_types::{Address, Amount, Canonical, Seq};
+use smt_wallet::address_of;
 use smt_wallet::network::Network;
-use smt_wallet::secret::{Seed, random};
+use smt_wallet::secret::{Seed, Seeds, random};
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -47,13 +49,14 @@ pub(crate) struct Payment {
     /// Random. It tells equal requests apart.
     pub(crate) id: [u8; 32],
     pub(crate) request: Request,
-    pub(crate) pool: Address,
     /// What "all" meant when the first transfer was made. Money that arrives later is not part of it.
     pub(crate) all: Option<Amount>,
     /// The transfers that have run, what they have paid to the payee, and their fees.
     pub(crate) transfers: u32,
     pub(crate) paid: Amount,
     pub(crate) fees: Amount,
+    /// The numbers of the pool's public payments to the payee.
+    pub(crate) withdrawals: Vec<Seq>,
     /// The transfer that may have left this machine.
     pub(crate) pending: Option<Pending>,
     pub(crate) is_complete: bool,
@@ -67,14 +70,28 @@ pub(crate) struct Pending {
     pub(crate) is_last: bool,
 }
 
+impl Pending {
+    pub(crate) fn transfer(&self) -> Result<Transfer, Failure> {
+        let damaged =
+            |_| Failure::text(Exit::Failed, "damaged", "the journal has a transfer that this version cannot read");
+        smt_pool::Data::from_bytes(&self.transfer).map_err(damaged)
+    }
+}
+
 impl Payment {
-    /// Counts the pending transfer, which has run.
-    pub(crate) fn advance(&mut self) -> Result<(), Failure> {
+    /// When its pending transfer expires, in milliseconds since 1970.
+    pub(crate) fn expires_ms(&self) -> Option<u64> {
+        Some(self.pending.as_ref()?.transfer().ok()?.spend.expires_ms())
+    }
+
+    /// Counts the pending transfer, which has run. `withdrawal` is the number of its public payment.
+    pub(crate) fn advance(&mut self, withdrawal: Option<Seq>) -> Result<(), Failure> {
         let Some(Pending { amount, fees, is_last, .. }) = self.pending.take() else { return Ok(()) };
         let sums = self.paid.checked_add(amount).zip(self.fees.checked_add(fees));
         (self.paid, self.fees) =
             sums.ok_or_else(|| Failure::text(Exit::Failed, "overflow", "the payment exceeds 2^64"))?;
         (self.transfers, self.is_complete) = (self.transfers.saturating_add(1), is_last);
+        self.withdrawals.extend(withdrawal);
         Ok(())
     }
 }
@@ -84,8 +101,28 @@ impl Payment {
 /// # Errors
 /// `idempotency_mismatch` if a private payment has the key, or `busy` if one is still being made after the timeout.
 pub fn reserve_key(network: &Network, seed: &Seed, idempotency_key: &str, timeout: Duration) -> Result<File, Failure> {
-    let journal = retry(timeout, || Journal::open(&pools_dir(network), seed, files::try_lock_shared))?;
-    journal.check_unused(idempotency_key).map(|()| journal.lock)
+    let dir = dir_of(&pool_dir(network), &address_of(seed));
+    let lock = retry(timeout, || files::try_lock_shared(&dir))?;
+    check_unused(&key_file(&dir, seed, idempotency_key)).map(|()| lock)
+}
+
+/// Whether an account has private payments whose outcome no command has shown. It takes no secret to know that.
+#[must_use]
+pub fn has_open_payments(network: &Network, owner: &Address) -> bool {
+    dir_of(&pool_dir(network), owner).join(OPEN).exists()
+}
+
+fn dir_of(parent: &Path, owner: &Address) -> PathBuf {
+    parent.join(hex::encode(owner.0))
+}
+
+fn key_file(dir: &Path, public: &Seed, idempotency_key: &str) -> PathBuf {
+    let secret = Seed::new(blake3::derive_key("smt-node private journal: name", public.as_bytes()));
+    dir.join("keys").join(blake3::keyed_hash(secret.as_bytes(), idempotency_key.as_bytes()).to_string())
+}
+
+fn check_unused(key_file: &Path) -> Result<(), Failure> {
+    files::read(key_file)?.map_or(Ok(()), |_| Err(key_mismatch("a payment from the private balance")))
 }
 
 /// The refusal of an idempotency key that stands for `other`.
@@ -94,27 +131,27 @@ pub(crate) fn key_mismatch(other: &str) -> Failure {
     Failure::text(Exit::Failed, "idempotency_mismatch", text)
 }
 
-/// A locked journal.
+/// An account's journal.
 #[derive(Debug)]
 pub(crate) struct Journal {
     dir: PathBuf,
-    key: Seed,
-    lock: File,
+    seeds: Seeds,
+    _lock: Option<File>,
 }
 
 impl Journal {
-    pub(crate) fn try_lock(parent: &Path, seed: &Seed) -> Result<Journal, Failure> {
-        Journal::open(parent, seed, files::try_lock)
+    pub(crate) fn try_lock(parent: &Path, seeds: &Seeds) -> Result<Journal, Failure> {
+        let journal = Journal::unlocked(parent, seeds);
+        Ok(Journal { _lock: Some(files::try_lock(&journal.dir)?), ..journal })
     }
 
-    fn open(parent: &Path, seed: &Seed, lock: fn(&Path) -> Result<File, Failure>) -> Result<Journal, Failure> {
-        let key = Seed::new(blake3::derive_key("smt-node private journal: key", seed.as_bytes()));
-        let dir = parent.join(hex::encode(blake3::derive_key("smt-node private journal: name", seed.as_bytes())));
-        Ok(Journal { lock: lock(&dir)?, dir, key })
+    /// A journal for reading, even while another command pays. Files are replaced atomically.
+    pub(crate) fn unlocked(parent: &Path, seeds: &Seeds) -> Journal {
+        Journal { dir: dir_of(parent, &address_of(&seeds.public)), seeds: seeds.clone(), _lock: None }
     }
 
     pub(crate) fn open_payments(&self) -> Result<Vec<Payment>, Failure> {
-        Ok(self.read(OPEN)?.unwrap_or_default())
+        Ok(self.read(&self.dir.join(OPEN))?.unwrap_or_default())
     }
 
     /// The payment that a request continues: that of its idempotency key, or else an equal open one.
@@ -132,23 +169,27 @@ impl Journal {
 
     /// Fails if a payment from the pool has this idempotency key.
     pub(crate) fn check_unused(&self, key: &str) -> Result<(), Failure> {
-        self.by_key(key)?.map_or(Ok(()), |_| Err(key_mismatch("a payment from the private balance")))
+        check_unused(&self.file_of(key))
     }
 
     fn by_key(&self, key: &str) -> Result<Option<Payment>, Failure> {
         let has_key = |payment: &Payment| payment.request.idempotency_key.as_deref() == Some(key);
         let open = self.open_payments()?.into_iter().find(has_key);
-        Ok(self.read(&self.file_of(key))?.or(open))
+        // A command that was killed between its two writes has sent nothing.
+        Ok(open.or(self.read::<Payment>(&self.file_of(key))?.filter(|payment| payment.is_complete)))
     }
 
     /// Stores a payment as open, durably.
     pub(crate) fn store(&self, payment: &Payment) -> Result<(), Failure> {
+        if let Some(key) = &payment.request.idempotency_key {
+            self.write(&self.file_of(key), payment)?;
+        }
         let mut open = self.open_payments()?;
         match open.iter_mut().find(|other| other.id == payment.id) {
             Some(stored) => stored.clone_from(payment),
             None => open.push(payment.clone()),
         }
-        self.write(OPEN, &open)
+        self.write(&self.dir.join(OPEN), &open)
     }
 
     /// Closes these payments once their outcome is printed, and holds the lock until then. None of them may be pending.
@@ -157,25 +198,25 @@ impl Journal {
     }
 
     fn close(&self, payment: &Payment) -> Result<(), Failure> {
-        if let Some(key) = payment.request.idempotency_key.as_ref().filter(|_| payment.is_complete) {
-            self.write(&self.file_of(key), payment)?;
+        if let Some(file) = payment.request.idempotency_key.as_ref().map(|key| self.file_of(key)) {
+            if payment.is_complete { self.write(&file, payment)? } else { files::remove(&file)? }
         }
-        let mut open = self.open_payments()?;
+        let (mut open, file) = (self.open_payments()?, self.dir.join(OPEN));
         open.retain(|other| other.id != payment.id);
-        self.write(OPEN, &open)
+        if open.is_empty() { files::remove(&file) } else { self.write(&file, &open) }
     }
 
-    fn file_of(&self, idempotency_key: &str) -> String {
-        format!("keys/{}", blake3::keyed_hash(self.key.as_bytes(), idempotency_key.as_bytes()).to_hex())
+    fn file_of(&self, idempotency_key: &str) -> PathBuf {
+        key_file(&self.dir, &self.seeds.public, idempotency_key)
     }
 
     fn cipher(&self) -> XChaCha20Poly1305 {
-        XChaCha20Poly1305::new(self.key.as_bytes().into())
+        let key = Seed::new(blake3::derive_key("smt-node private journal: key", self.seeds.private.as_bytes()));
+        XChaCha20Poly1305::new(key.as_bytes().into())
     }
 
-    fn read<T: Canonical>(&self, name: &str) -> Result<Option<T>, Failure> {
-        let path = self.dir.join(name);
-        let Some(bytes) = files::read(&path)? else { return Ok(None) };
+    fn read<T: Canonical>(&self, path: &Path) -> Result<Option<T>, Failure> {
+        let Some(bytes) = files::read(path)? else { return Ok(None) };
         let plain = bytes
             .split_first_chunk::<NONCE_BYTES>()
             .and_then(|(nonce, sealed)| self.cipher().decrypt(&XNonce::from(*nonce), sealed).ok());
@@ -183,14 +224,14 @@ impl Journal {
         plain
             .and_then(|plain| T::from_bytes(&plain, plain.len()).ok())
             .map(Some)
-            .ok_or_else(|| files::damaged(&path, advice))
+            .ok_or_else(|| files::damaged(path, advice))
     }
 
-    fn write(&self, name: &str, value: &impl Canonical) -> Result<(), Failure> {
+    fn write(&self, path: &Path, value: &impl Canonical) -> Result<(), Failure> {
         let nonce = random::<NONCE_BYTES>()?;
         let sealed = self.cipher().encrypt(&XNonce::from(nonce), value.to_bytes().as_slice());
         let sealed = sealed.expect("a journal is far below the cipher's limit of 256 GiB");
-        files::write(&self.dir.join(name), &[nonce.as_slice(), &sealed].concat())
+        files::write(path, &[nonce.as_slice(), &sealed].concat())
     }
 }
 
@@ -207,8 +248,12 @@ impl Reported for Closing {
 mod tests {
     use super::*;
 
+    fn seeds(byte: u8) -> Seeds {
+        Seeds { public: Seed::new([byte; 32]), private: Seed::new([!byte; 32]) }
+    }
+
     fn journal(dir: &tempfile::TempDir) -> Journal {
-        Journal::try_lock(dir.path(), &Seed::new([1; 32])).unwrap()
+        Journal::try_lock(dir.path(), &seeds(1)).unwrap()
     }
 
     fn complete(key: Option<&str>) -> Payment {
@@ -239,12 +284,28 @@ mod tests {
 
     #[test]
     fn public_payments_exclude_private_ones_and_see_the_keys_of_open_ones() {
-        let (dir, seed) = (tempfile::tempdir().unwrap(), Seed::new([1; 32]));
-        journal(&dir).store(&complete(Some("order 17"))).unwrap();
-        let [first, second] = [(); 2].map(|()| Journal::open(dir.path(), &seed, files::try_lock_shared).unwrap());
-        assert_eq!(Journal::try_lock(dir.path(), &seed).unwrap_err().kind, "busy");
-        assert_eq!(first.check_unused("order 17").unwrap_err().kind, "idempotency_mismatch");
-        second.check_unused("order 18").unwrap();
+        let (dir, seeds) = (tempfile::tempdir().unwrap(), seeds(1));
+        let open = Payment { is_complete: false, ..complete(Some("order 17")) };
+        journal(&dir).store(&open).unwrap();
+        let own = dir_of(dir.path(), &address_of(&seeds.public));
+        let locks = [(); 2].map(|()| files::try_lock_shared(&own).unwrap());
+        assert_eq!(Journal::try_lock(dir.path(), &seeds).unwrap_err().kind, "busy");
+        let check = |key| check_unused(&key_file(&own, &seeds.public, key));
+        assert_eq!(check("order 17").unwrap_err().kind, "idempotency_mismatch");
+        check("order 18").unwrap();
+
+        // A payment that has ended without paying gives its key back.
+        drop(locks);
+        journal(&dir).closing(vec![open]).note().unwrap();
+        check("order 17").unwrap();
+    }
+
+    #[test]
+    fn the_public_secret_does_not_open_the_journal() {
+        let dir = tempfile::tempdir().unwrap();
+        journal(&dir).store(&complete(None)).unwrap();
+        let thief = Seeds { private: seeds(1).public, ..seeds(1) };
+        assert_eq!(Journal::unlocked(dir.path(), &thief).open_payments().unwrap_err().kind, "damaged");
     }
 
     #[test]
@@ -264,7 +325,7 @@ mod tests {
     fn an_account_is_locked_until_its_outcome_is_reported() {
         let dir = tempfile::tempdir().unwrap();
         let _closing = journal(&dir).closing(Vec::new());
-        assert_eq!(Journal::try_lock(dir.path(), &Seed::new([1; 32])).unwrap_err().kind, "busy");
-        Journal::try_lock(dir.path(), &Seed::new([2; 32])).unwrap();
+        assert_eq!(Journal::try_lock(dir.path(), &seeds(1)).unwrap_err().kind, "busy");
+        Journal::try_lock(dir.path(), &seeds(2)).unwrap();
     }
 }

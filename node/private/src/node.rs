@@ -2,14 +2,16 @@
 
 use smt_api::error::ErrorKind;
 use smt_api::methods;
-use smt_api::schema::SubmitOperation;
+use smt_api::schema::{ReadMode, ReadObject, SubmitOperation};
 use smt_api::wire::HexBytes;
 use smt_base::output::{Exit, Failure, duration, say};
+use smt_pool::{TRANSFER, TRANSFER_FUEL, Transfer};
 use smt_types::crypto::SecretKey;
 use smt_types::operation::CALL_US;
-use smt_types::{Address, Bounded, Canonical as _, Epoch, NetworkKind, Operation, Payer, Seq, ShardAddress};
+use smt_types::{Address, Bounded, Canonical, Epoch, NetworkKind, Operation, Payer, Seq, ShardAddress};
 use smt_wallet::network::Network;
 use smt_wallet::remote::Remote;
+use smt_wallet::secret::Seed;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -39,14 +41,6 @@ pub(crate) struct Signed {
     pub(crate) value: Option<Vec<u8>>,
     /// The time of that state.
     pub(crate) time_us: u64,
-}
-
-/// A call of a mutator.
-pub(crate) struct Call {
-    pub(crate) object: Address,
-    pub(crate) method: u32,
-    pub(crate) arguments: Vec<u8>,
-    pub(crate) fuel: u64,
 }
 
 impl Node {
@@ -79,19 +73,15 @@ impl Node {
         &self.network
     }
 
-    /// The wallet's directory for the pools of this network.
+    /// The wallet's directory for the pool of this network.
     #[must_use]
     pub fn dir(&self) -> PathBuf {
-        pools_dir(&self.network)
+        pool_dir(&self.network)
     }
 
     /// Two epochs, within which a signed state shows what has run.
     pub(crate) fn lag(&self) -> Duration {
         Duration::from_millis(self.network.genesis().epoch_ms.into()).saturating_mul(2)
-    }
-
-    pub(crate) fn pool_dir(&self, pool: &Address) -> PathBuf {
-        self.dir().join(self.network.show(pool))
     }
 
     /// Repeats an attempt while it is unfinished, and leaves an endpoint whose signed state is too old.
@@ -106,7 +96,7 @@ impl Node {
         retry(self.timeout, || attempt().inspect_err(leave_if_stale))
     }
 
-    /// States never go back. So what is read after a pool's seal is not from before it, when a cancelled upgrade may have written anything.
+    /// A value in a recent signed state. Each call sees the state of the one before it, or a later one.
     pub(crate) fn signed(&self, object: &Address, key: &[u8]) -> Result<Signed, Failure> {
         let (value, header) = self.remote.object_value(&self.network, object, key)?;
         let time_us = header.dense.time_us;
@@ -121,28 +111,48 @@ impl Node {
         Ok(Signed { value, time_us })
     }
 
-    /// Submits the first call of a key. Its expiry follows from the time of a signed state, because this machine's clock could identify it.
-    /// The object pays, because the purchase of a key's gas would identify the user too.
-    pub(crate) fn submit(&self, key: &SecretKey, call: &Call, time_us: u64) -> Result<(), Failure> {
+    /// A number that the first shard keeps under the address of zeros, in a signed state. A missing row stands for 0.
+    pub(crate) fn shard_row<T: Canonical + Default>(&self, key: u8) -> Result<T, Failure> {
+        let value = self.signed(&Address::default(), &[key])?.value;
+        Ok(value.and_then(|bytes| T::from_bytes(&bytes, bytes.len()).ok()).unwrap_or_default())
+    }
+
+    /// The node's word on a getter that takes one number.
+    pub(crate) fn read(
+        &self,
+        object: &Address,
+        method: u32,
+        number: u32,
+        read: Option<ReadMode>,
+    ) -> Result<Vec<u8>, Failure> {
+        let (object, arguments) = (self.network.show(object).into(), HexBytes(smt_pool::Data::to_bytes(&(number,))));
+        let request = ReadObject { object, method, arguments, read, after: None };
+        Ok(self.retry(|| self.remote.call::<methods::ReadObject>(&request))?.answer.0)
+    }
+
+    /// Submits a transfer with a new key. The call's expiry follows from the time of a signed state, because this machine's clock could
+    /// identify it. The pool pays, because the purchase of a key's gas would identify the user too.
+    pub(crate) fn submit(&self, pool: Address, transfer: &Transfer, time_us: u64) -> Result<(), Failure> {
+        let key = SecretKey::from_seed(*Seed::generate()?.as_bytes());
         let operation = Operation {
             network: self.network.id(),
-            object: call.object,
+            object: pool,
             caller: key.public(),
             lane: 0,
             seq: Seq(0),
-            expires_us: time_us.saturating_add(CALL_US),
-            fuel: call.fuel,
+            expires_us: time_us.saturating_add(CALL_US).min(transfer.spend.expires_ms().saturating_mul(1_000)),
+            fuel: TRANSFER_FUEL,
             payer: Payer::Object,
-            method: call.method,
-            arguments: Bounded::truncated(call.arguments.clone()),
+            method: TRANSFER,
+            arguments: Bounded::truncated(transfer.to_arguments()),
         };
-        let request = SubmitOperation { operation: HexBytes(operation.sign(key).to_bytes()), timeout_ms: None };
+        let request = SubmitOperation { operation: HexBytes(operation.sign(&key).to_bytes()), timeout_ms: None };
         self.remote.call::<methods::SubmitOperation>(&request).map(drop)
     }
 }
 
-pub(crate) fn pools_dir(network: &Network) -> PathBuf {
-    network.dir().join("pools")
+pub(crate) fn pool_dir(network: &Network) -> PathBuf {
+    network.dir().join("pool")
 }
 
 /// Repeats an attempt while it is unfinished, until the timeout.
@@ -156,6 +166,13 @@ pub(crate) fn retry<T>(timeout: Duration, mut attempt: impl FnMut() -> Result<T,
             outcome => return outcome,
         }
     }
+}
+
+/// An endpoint can make the preparation of a payment fail, so such a failure must not look like the end of an earlier payment.
+pub(crate) fn before_payment(mut failure: Failure) -> Failure {
+    failure.message.push_str("\nthis command has sent nothing, but an earlier one may have");
+    failure.exit = Exit::Unfinished;
+    failure
 }
 
 pub(crate) fn stale(how: &str) -> Failure {

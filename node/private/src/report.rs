@@ -1,14 +1,16 @@
 //! What the commands print.
 
-use crate::choice::Chosen;
-use crate::journal::{Journal, Payment, Request};
-use crate::node::Node;
-use crate::reader::{Reader, verify};
+use crate::journal::{Journal, Payment, Pending, Request};
+use crate::node::{Node, pool_dir};
+use crate::pool::NetworkPool;
+use crate::reader::Reader;
 use serde_json::{Value, json};
 use smt_base::output::{Exit, Failure, Report, lines, say};
 use smt_client::send::Sent;
-use smt_pool::{Event, EventKind, Pool, PrivateAddress, ViewingKey};
-use smt_types::Amount;
+use smt_pool::{Event, EventKind, Pool, PrivateAddress, Status, ViewingKey};
+use smt_types::{Amount, PaymentId};
+use smt_wallet::network::Network;
+use smt_wallet::secret::Seeds;
 use smt_wallet::send::resumed;
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -17,19 +19,19 @@ const VERIFIED: &str = "final; verified in the pool's signed state";
 /// The last second that RFC 3339 can write.
 const TIME_MAX: Duration = Duration::from_secs(253_402_300_799);
 
-/// A verified pool: its terms, and how much it is used.
+/// The pool's terms, and how much it is used.
 ///
 /// # Errors
-/// Those of [`verify`], or the node does not show the log.
-pub fn pool(node: &Node, chosen: &Chosen) -> Result<Report, Failure> {
-    let (pool, key) = (verify(node, chosen)?, chosen.key.verifying()?);
-    let (address, head) = (node.network.show(&pool.address), Reader::open(node, &pool)?.head);
-    let (word, trust) = match (key.is_insecure(), key.is_solo()) {
-        (true, _) => ("insecure", "the development key; INSECURE: anybody can empty this pool"),
-        (_, true) => ("solo", "made by one person, who could empty this pool"),
-        _ => ("ceremony", "the one that you have chosen; as sound as its ceremony"),
+/// No signed state shows the pool.
+pub fn pool(node: &Node, named: &NetworkPool) -> Result<Report, Failure> {
+    let ((head, _), pool, key) = (node.retry(|| named.head(node))?, named.priced(node)?, named.verifying_key()?);
+    let (address, trust) = (node.network.show(&pool.address), key.trust());
+    let word = match (key.is_insecure(), key.is_solo()) {
+        (true, _) => "insecure",
+        (_, true) => "solo",
+        _ => "ceremony",
     };
-    let (program, fee, least) = (smt_pool::program_hash(), pool.terms.storage_fee, pool.least_deposit());
+    let (program, fee, least) = (smt_pool::program_hash(), pool.storage_fee(), pool.least_deposit());
     let gas_fee = pool.gas_fee();
     let human = format!(
         "pool           {address}\nprogram        {program}, sealed\nkey            {trust}\nshielded       {}\nentries        {}\n\
@@ -43,52 +45,86 @@ pub fn pool(node: &Node, chosen: &Chosen) -> Result<Report, Failure> {
     Ok(Report::new(human, json))
 }
 
-/// An account's private balance.
+/// An account's private balance. With the owner's secrets, it also lists this wallet's payments that can still take money from it.
 ///
 /// # Errors
-/// Those of [`verify`], or the node does not show the log.
-pub fn balance(node: &Node, chosen: &Chosen, key: &ViewingKey) -> Result<Report, Failure> {
-    let reader = Reader::open(node, &verify(node, chosen)?)?;
-    let (account, pool) = (reader.log.scan(key), node.network.show(&chosen.address));
+/// The node does not show the log, or the journal is damaged.
+pub fn balance(node: &Node, pool: &NetworkPool, key: &ViewingKey, owner: Option<&Seeds>) -> Result<Report, Failure> {
+    let reader = Reader::open(node, pool)?;
+    let (account, pool, time_us) = (reader.log.scan(key), node.network.show(&pool.address), reader.state.time_us);
     let (balance, notes) = (account.balance(), account.notes.len());
-    let human = format!(
-        "private balance {balance}, in {notes} {}\nverified in the signed state of {}\npool {pool}",
-        if notes == 1 { "note" } else { "notes" },
-        time(Duration::from_micros(reader.time_us)),
-    );
+    let mut open = owner.map_or(Ok(Vec::new()), |seeds| Journal::unlocked(&node.dir(), seeds).open_payments())?;
+    let can_run = |pending: &Pending| pending.transfer().is_ok_and(|transfer| reader.status(&transfer) == Status::Open);
+    open.retain(|payment| payment.pending.as_ref().is_some_and(can_run));
+    let (open_lines, open): (Vec<_>, Vec<_>) = open.iter().map(open_payment).unzip();
+
+    let mut all = vec![format!("private balance {balance}, in {notes} {}", if notes == 1 { "note" } else { "notes" })];
+    all.extend(open_lines.iter().map(|line| format!("not deducted yet: {line}")));
+    all.extend([
+        format!("verified in the signed state of {}", time(Duration::from_micros(time_us))),
+        format!("pool {pool}"),
+    ]);
     let json = json!({
         "address": key.address().to_bech32(node.network.hrp()), "balance": balance.to_string(), "notes": notes, "pool": pool,
-        "time_us": reader.time_us.to_string(),
+        "time_us": time_us.to_string(), "open": open,
     });
-    Ok(Report::new(human, json))
+    Ok(Report::new(lines(all), json))
+}
+
+/// A line and a JSON object for each private payment whose outcome no command has shown. It asks no node.
+///
+/// # Errors
+/// The journal is damaged.
+pub fn open_payments(network: &Network, seeds: &Seeds) -> Result<Vec<(String, Value)>, Failure> {
+    Ok(Journal::unlocked(&pool_dir(network), seeds).open_payments()?.iter().map(open_payment).collect())
+}
+
+fn open_payment(payment: &Payment) -> (String, Value) {
+    let (Request { payee, amount, memo, idempotency_key }, expiry) = (&payment.request, expiry(payment));
+    let until = expiry.as_ref().map(|time| format!(", with the deadline {time}")).unwrap_or_default();
+    let json = json!({
+        "payee": payee, "amount": amount.or(payment.all).map(|amount| amount.to_string()), "memo": hex::encode(memo),
+        "idempotency_key": idempotency_key, "expires": expiry,
+    });
+    (format!("a private payment of {}{until}", terms(&payment.request)), json)
+}
+
+/// When a payment's pending transfer expires.
+pub(crate) fn expiry(payment: &Payment) -> Option<String> {
+    payment.expires_ms().map(Duration::from_millis).map(time)
 }
 
 /// All that an account has done in the pool, newest first.
 ///
 /// # Errors
-/// Those of [`verify`], or the node does not show the log.
-pub fn history(node: &Node, chosen: &Chosen, key: &ViewingKey) -> Result<Report, Failure> {
-    let history = Reader::open(node, &verify(node, chosen)?)?.log.scan(key).history;
-    let (texts, entries): (Vec<_>, Vec<_>) = history.iter().rev().map(|entry| event(node, entry)).unzip();
+/// The node does not show the log.
+pub fn history(node: &Node, pool: &NetworkPool, key: &ViewingKey) -> Result<Report, Failure> {
+    let history = Reader::open(node, pool)?.log.scan(key).history;
+    let (texts, entries): (Vec<_>, Vec<_>) = history.iter().rev().map(|entry| event(node, pool, entry)).unzip();
     let human = if texts.is_empty() { "no private payments".to_owned() } else { lines(texts) };
-    Ok(Report::new(human, json!({ "pool": node.network.show(&chosen.address), "entries": entries })))
+    Ok(Report::new(human, json!({ "pool": node.network.show(&pool.address), "entries": entries })))
 }
 
-fn event(node: &Node, Event { entry, time_ms, amount, fees, kind }: &Event) -> (String, Value) {
+fn event(node: &Node, pool: &NetworkPool, Event { entry, time_ms, amount, fees, kind }: &Event) -> (String, Value) {
     let (word, sign, payee, memo) = match kind {
         EventKind::Deposited => ("shielded", "+", None, ""),
         EventKind::Received { memo } => ("received", "+", None, memo.as_str()),
         EventKind::Sent { payee } => ("sent", "-", payee.map(|payee| payee.to_bech32(node.network.hrp())), ""),
-        EventKind::Withdrawn { payee } => ("unshielded", "-", Some(node.network.show(payee)), ""),
+        EventKind::Withdrawn { payee, memo, .. } => ("unshielded", "-", Some(node.network.show(payee)), memo.as_str()),
         EventKind::Merged => ("merged", "", None, ""),
+    };
+    let id = match kind {
+        EventKind::Withdrawn { number, .. } => Some(PaymentId::of_message(&pool.address, *number).to_string()),
+        _ => None,
     };
     let mut text = format!("{}  {sign}{amount} {word}", time(Duration::from_millis(*time_ms)));
     text.extend(payee.as_ref().map(|payee| format!(" to {payee}")));
     text.extend((*fees > Amount::ZERO).then(|| format!("  fee {fees}")));
     text.extend((!memo.is_empty()).then(|| format!("  {memo:?}")));
+    text.extend(id.as_ref().map(|id| format!("  payment {id}")));
     let json = json!({
         "entry": entry, "time_us": time_ms.saturating_mul(1_000).to_string(), "kind": word, "amount": amount.to_string(),
-        "fee": fees.to_string(), "payee": payee, "memo": hex::encode(memo),
+        "fee": fees.to_string(), "payee": payee, "memo": hex::encode(memo), "id": id,
     });
     (text, json)
 }
@@ -99,19 +135,19 @@ fn time(since_1970: Duration) -> String {
 }
 
 /// Names the fees before anything is signed or proven.
-pub(crate) fn announce_fees(pool @ Pool { terms, fee, .. }: &Pool) {
-    if terms.storage_fee > 0 || *fee > Amount::ZERO {
+pub(crate) fn announce_fees(pool @ Pool { fee, .. }: &Pool) {
+    if *fee > Amount::ZERO {
         say(&format!(
             "this pool charges {} for the storage of each deposit or transfer and {} for the gas of each transfer, and the network \
             charges {fee} for each payment in or out",
-            terms.storage_fee,
+            pool.storage_fee(),
             pool.gas_fee()
         ));
     }
 }
 
 pub(crate) fn shielded(node: &Node, pool: &Pool, sent: &Sent, note: Amount) -> Report {
-    let (id, fee, storage_fee) = (sent.entry.id(), pool.fee, pool.terms.storage_fee);
+    let (id, fee, storage_fee) = (sent.entry.id(), pool.fee, pool.storage_fee().0);
     let mut human = format!("shielded {note}\n{VERIFIED}");
     human.extend((fee.0 > 0 || storage_fee > 0).then(|| format!("\nfee {fee}, storage fee {storage_fee}")));
     human.push_str(&format!("\npayment {id}{}", resumed(sent.resumed, sent.entry.key.is_some())));
@@ -123,7 +159,13 @@ pub(crate) fn shielded(node: &Node, pool: &Pool, sent: &Sent, note: Amount) -> R
     Report::new(human, json)
 }
 
-pub(crate) fn paid(node: &Node, payment: &Payment, is_resumed: bool) -> Report {
+/// The ids of the public payments that the pool has made for a payment.
+fn ids(pool: &Pool, payment: &Payment) -> Vec<String> {
+    payment.withdrawals.iter().map(|number| PaymentId::of_message(&pool.address, *number).to_string()).collect()
+}
+
+/// A complete payment, and whether an earlier command has begun it. `left` is the balance after a payment of everything.
+pub(crate) fn paid(node: &Node, pool: &Pool, (payment, is_resumed): (&Payment, bool), left: Option<Amount>) -> Report {
     let Payment { request: Request { payee, memo, idempotency_key, .. }, transfers, paid, fees, .. } = payment;
     let mut human = if PrivateAddress::has_prefix(payee) {
         format!("paid {paid} in private to {payee}\n{VERIFIED}")
@@ -131,17 +173,27 @@ pub(crate) fn paid(node: &Node, payment: &Payment, is_resumed: bool) -> Report {
         format!("unshielded {paid} to {payee}\n{VERIFIED}. The payee can spend it within a few epochs")
     };
     human.extend((*fees > Amount::ZERO).then(|| format!("\nfee {fees}")));
+    let ids = ids(pool, payment);
+    human
+        .extend(ids.iter().map(|id| format!("\npayment {id}; its receipt: smt-node wallet receipt {id} --at {payee}")));
+    human.extend(left.filter(|left| *left > Amount::ZERO).map(|left| {
+        format!("\n{left} is left; a note stays if it is worth no more than the fee of spending it, or if the payment has not reached it")
+    }));
     human.push_str(resumed(is_resumed, idempotency_key.is_some()));
     let json = json!({
-        "stage": "final", "paid": true, "pool": node.network.show(&payment.pool), "payee": payee, "amount": paid.to_string(),
+        "stage": "final", "paid": true, "pool": node.network.show(&pool.address), "payee": payee, "amount": paid.to_string(),
         "fee": fees.to_string(), "memo": hex::encode(memo), "transfers": transfers, "resumed": is_resumed,
-        "idempotency_key": idempotency_key,
+        "idempotency_key": idempotency_key, "ids": ids, "left": left.map(|left| left.to_string()),
     });
     Report::new(human, json)
 }
 
 /// The outcomes of open payments. Those that have ended are closed once this is printed.
-pub(crate) fn finished(outcomes: Vec<(Payment, Result<(), Failure>)>, journal: Journal) -> Result<Report, Failure> {
+pub(crate) fn finished(
+    pool: &Pool,
+    outcomes: Vec<(Payment, Result<(), Failure>)>,
+    journal: Journal,
+) -> Result<Report, Failure> {
     let (mut texts, mut payments, mut ended) = (Vec::new(), Vec::new(), Vec::new());
     for (payment, outcome) in outcomes {
         let is_open = outcome.as_ref().is_err_and(|failure| failure.exit == Exit::Unfinished);
@@ -154,7 +206,7 @@ pub(crate) fn finished(outcomes: Vec<(Payment, Result<(), Failure>)>, journal: J
         texts.push(format!("{}\n  {text}", terms(&payment.request)));
         payments.push(json!({
             "payee": payee, "amount": amount.unwrap_or(payment.paid).to_string(), "memo": hex::encode(memo),
-            "idempotency_key": idempotency_key, "outcome": word,
+            "idempotency_key": idempotency_key, "outcome": word, "ids": ids(pool, &payment),
         }));
         ended.extend((!is_open).then_some(payment));
     }
@@ -168,6 +220,6 @@ pub(crate) fn finished(outcomes: Vec<(Payment, Result<(), Failure>)>, journal: J
     Err(failure)
 }
 
-pub(crate) fn terms(request: &Request) -> String {
+fn terms(request: &Request) -> String {
     format!("{} to {}", request.amount.map_or("everything".to_owned(), |amount| amount.to_string()), request.payee)
 }

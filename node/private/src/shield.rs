@@ -1,20 +1,16 @@
 //! A deposit: a public payment to the pool, whose memo hides the owner of the new note. The public wallet's rules and journal apply.
 
-use crate::choice::Chosen;
 use crate::journal::Journal;
-use crate::node::Node;
-use crate::reader::{before_payment, verify};
+use crate::node::{Node, before_payment};
+use crate::pool::NetworkPool;
 use crate::report;
-use smt_api::methods;
-use smt_api::schema::ByAddress;
 use smt_base::output::{Exit, Failure, Report, Reported};
 use smt_client::journal::{Entry, JournalError};
 use smt_client::send::{Patience, Progress, Request};
 use smt_pool::{Pool, SpendingKey};
 use smt_types::crypto::SecretKey;
-use smt_types::gas::Rates;
 use smt_types::{Address, Amount};
-use smt_wallet::secret::{Seed, random};
+use smt_wallet::secret::{Seeds, random};
 use smt_wallet::send::Sender;
 use smt_wallet::{IntoFailure, ReportedPayments};
 use std::time::Duration;
@@ -35,23 +31,25 @@ pub struct Deposit {
 /// Makes or continues a deposit, and waits for the pool's verified answer.
 ///
 /// # Errors
-/// `deposit_too_small`, `not_sponsored`, the pool's refusal, and those of [`verify`] and of a public payment.
-pub fn shield(node: &Node, chosen: &Chosen, seed: &Seed, deposit: &Deposit) -> Result<Report, Failure> {
+/// `deposit_too_small`, the pool's refusal, and those of a public payment; or no signed state shows the pool.
+pub fn shield(node: &Node, named: &NetworkPool, seeds: &Seeds, deposit: &Deposit) -> Result<Report, Failure> {
     // Otherwise two commands could choose two memos for one idempotency key, or one memo for two deposits.
-    let lock = node.retry(|| Journal::try_lock(&node.dir(), seed))?;
+    let lock = node.retry(|| Journal::try_lock(&node.dir(), seeds))?;
     // Only for a new deposit, or an unreadable private journal would make an open one look failed.
-    let public = node.network.journal(smt_wallet::address_of(seed));
+    let public = node.network.journal(smt_wallet::address_of(&seeds.public));
     if let Some(key) = &deposit.idempotency_key
         && public.by_key(key).map_err(IntoFailure::into_failure)?.is_none()
     {
         lock.check_unused(key)?;
     }
-    let pool = verify(node, chosen).and_then(|pool| check_rate(node, pool)).map_err(before_payment)?;
+    let pool = node.retry(|| named.head(node)).and_then(|_| named.priced(node)).map_err(before_payment)?;
+    let key = SecretKey::from_seed(*seeds.public.as_bytes());
+    let request = deposit.request(node, &pool, seeds)?;
+    // A payment that is continued pays the fee that its memo names.
+    let named_in_memo = smt_pool::Deposit::from_memo(&String::from_utf8_lossy(&request.memo));
+    let pool = Pool { doublings: named_in_memo.map_or(pool.doublings, |memo| memo.doublings), ..pool };
     report::announce_fees(&pool);
-    let key = SecretKey::from_seed(*seed.as_bytes());
-    let request = deposit.request(node, &pool, seed)?;
-    let note =
-        request.amount.checked_sub(Amount(pool.terms.storage_fee)).filter(|_| request.amount >= pool.least_deposit());
+    let note = request.amount.checked_sub(pool.storage_fee()).filter(|_| request.amount >= pool.least_deposit());
     let note = note.ok_or_else(|| {
         let text = format!("this pool takes deposits of at least {}, not {}", pool.least_deposit(), request.amount);
         Failure::text(Exit::Failed, "deposit_too_small", text)
@@ -72,27 +70,10 @@ pub fn shield(node: &Node, chosen: &Chosen, seed: &Seed, deposit: &Deposit) -> R
     }
 }
 
-/// Refuses a pool that would not pay for the user's withdrawal. This is only the node's word, but a sealed pool's rate can never fall.
-fn check_rate(node: &Node, pool: Pool) -> Result<Pool, Failure> {
-    if pool.fee == Amount::ZERO {
-        return Ok(pool);
-    }
-    let gas = node.remote.call::<methods::GetGas>(&ByAddress { address: node.network.show(&pool.address).into() })?;
-    if gas.guests_rate.0 >= Rates::default().guests {
-        return Ok(pool);
-    }
-    let text = format!(
-        "the node says that the pool spends only {} gas a second on its callers, so money could be stuck in it. Its creator can raise \
-        that with `smt-node object sponsor --guests`",
-        gas.guests_rate.0
-    );
-    Err(Failure::text(Exit::Failed, "not_sponsored", text))
-}
-
 impl Deposit {
     /// Memos are random, so a request that continues a payment takes that payment's memo.
-    fn request(&self, node: &Node, pool: &Pool, seed: &Seed) -> Result<Request, Failure> {
-        let payer = smt_wallet::address_of(seed);
+    fn request(&self, node: &Node, pool: &Pool, seeds: &Seeds) -> Result<Request, Failure> {
+        let (payer, key) = (smt_wallet::address_of(&seeds.public), SpendingKey::from_seed(seeds.private.as_bytes()));
         let earlier = self.earlier(node, payer, &pool.address).map_err(IntoFailure::into_failure)?;
         let earlier = earlier.map(|entry| entry.signed.payment);
         let amount = match self.amount.or(earlier.as_ref().map(|payment| payment.amount)) {
@@ -101,7 +82,7 @@ impl Deposit {
         };
         let memo = match earlier {
             Some(payment) => payment.memo.to_vec(),
-            None => SpendingKey::from_seed(seed.as_bytes()).viewing_key().deposit_memo(&random()?).into_bytes(),
+            None => key.viewing_key().deposit_memo(&payer, &random()?, pool.doublings).into_bytes(),
         };
         let (idempotency_key, idempotency_period) = (self.idempotency_key.clone(), self.idempotency_period);
         Ok(Request { idempotency_key, idempotency_period, ..Request::new(pool.address, amount, memo) })

@@ -122,7 +122,8 @@ impl Objects {
         let caller = context::viewer().unwrap_or_else(|| Address(smt_types::hash::hash(Domain::Address, b"nobody").0));
         let run = move || {
             let (live, fuel) = (node.handle.live_objects()?, params.fuel.map_or(MAX_REGISTRY_FUEL, |fuel| fuel.0));
-            let attempt = Attempt { object, caller, method: params.method, arguments: &params.arguments.0, fuel };
+            let attempt =
+                Attempt { object, caller, method: params.method, arguments: &params.arguments.0, fuel, expires_us: 0 };
             let tried = live.simulate(attempt, node.time_for_calls_us(&live));
             let tried = tried.ok_or_else(|| unordered(&Unordered::UnknownObject))?;
             let price = live.limits().prices.and_then(|prices| prices.price_of_gas(tried.gas));
@@ -492,7 +493,11 @@ impl Objects {
     }
 
     pub(crate) async fn get_object_proof(&self, params: schema::ObjectProofQuery) -> Result<schema::Proof, RpcError> {
-        self.objects_with(&self.node.address(&params.object)?).await?;
+        let object = self.node.address(&params.object)?;
+        // The address of zeros has the first shard's own rows, such as the log's time.
+        if object != Address::default() {
+            self.objects_with(&object).await?;
+        }
         self.paths.object_proof(params).await
     }
 }

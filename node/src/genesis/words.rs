@@ -49,6 +49,13 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
     };
     let coin = genesis.currency.map(|coin| format!("; one {} is 10^{} base units", coin.name(), coin.decimals()));
     let proofs = LightKey::of(genesis)?.map(|key| key.trust.to_string());
+    let pool = match &genesis.pool {
+        Some(pool) => {
+            format!("a shielded pool, whose key is {}", smt_pool::VerifyingKey::read(&pool.verifying_key)?.trust())
+        }
+        None if genesis.is_development() => "a shielded pool with the development key".to_owned(),
+        None => "none: the network has no private payments".to_owned(),
+    };
     let rows = [
         ["genesis".to_owned(), hash.to_hex()],
         ["network".to_owned(), genesis.network.to_string()],
@@ -69,6 +76,7 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
         ["faucet".to_owned(), faucet],
         ["fees".to_owned(), fees.to_owned()],
         ["proofs".to_owned(), proofs.unwrap_or("none: the network has no key for proofs of its state".to_owned())],
+        ["pool".to_owned(), pool],
     ];
     Ok(columns(&rows))
 }

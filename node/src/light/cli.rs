@@ -15,7 +15,9 @@ use smt_genesis::{LightKey, Trust};
 use smt_types::address::Hrp;
 use smt_types::genesis::{MAX_GENESIS_BYTES, VERIFYING_KEY_BYTES, VerifyingKeys};
 use smt_types::{Address, Digest, NetworkId, NetworkKind};
-use smt_verify::{Account, AuditError, LinkError, ObjectEntry, Payment, ProofFile, Refused, Shown, Turnover, Verified};
+use smt_verify::{
+    Account, AuditError, LinkError, MaxGap, ObjectEntry, Payment, ProofFile, Refused, Shown, Turnover, Verified,
+};
 use smt_wallet::network::Network;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -62,6 +64,9 @@ struct Verify {
     /// Which key proofs are checked with.
     #[command(flatten)]
     kind: Kind,
+    /// How far apart a file's dates may be.
+    #[command(flatten)]
+    gap: Gap,
 }
 
 #[derive(Debug, Args)]
@@ -79,6 +84,24 @@ struct Audit {
     /// Which key proofs are checked with.
     #[command(flatten)]
     kind: Kind,
+    /// How far apart a file's dates may be.
+    #[command(flatten)]
+    gap: Gap,
+}
+
+#[derive(Debug, Args)]
+struct Gap {
+    /// Accept a file whose shard's header is up to this much newer than the proof's oldest header, such as 10m. The sums of money are
+    /// only as recent as the oldest header [default: 60s, or 30m above nine shards; at least ten epochs of a pinned network]
+    #[arg(long, value_name = "DURATION|any", value_parser = parse_gap)]
+    max_gap: Option<MaxGap>,
+}
+
+fn parse_gap(text: &str) -> Result<MaxGap, humantime::DurationError> {
+    if text == "any" {
+        return Ok(MaxGap::ANY);
+    }
+    Ok(u64::try_from(humantime::parse_duration(text)?.as_micros()).map_or(MaxGap::ANY, MaxGap::Micros))
 }
 
 #[derive(Debug, Args)]
@@ -159,30 +182,44 @@ struct Checker {
     key: Key,
     /// The fee of each payment, if the wallet has the genesis.
     fee: Option<u64>,
+    max_gap: MaxGap,
 }
 
 impl Checker {
-    fn new(choice: &Choice, genesis: Option<Digest>, kind: &Kind) -> Result<Checker, Failure> {
+    fn new(choice: &Choice, genesis: Option<Digest>, kind: &Kind, gap: &Gap) -> Result<Checker, Failure> {
         let (key, network) = kind.key(choice, genesis)?;
         let no_hash = || Failure::text(Exit::Usage, "no_genesis", "--key and --development need --genesis HASH");
+        let epoch_ms = network.as_ref().map_or(0, |network| network.genesis().epoch_ms);
         Ok(Checker {
             genesis: network.as_ref().map(|network| network.hash()).or(genesis).ok_or_else(no_hash)?,
             key,
             fee: network.map(|network| network.fee().0),
+            max_gap: gap.max_gap.unwrap_or(MaxGap::Usual { epoch_ms }),
         })
     }
 
-    fn verify(&self, bytes: &[u8]) -> Result<Verified, Refused> {
-        match &self.key {
-            None => smt_verify::verify_development(bytes, &self.genesis.0),
-            Some(key) => key.verify(bytes, &self.genesis),
-        }
+    fn verify(&self, bytes: &[u8]) -> Result<Verified, String> {
+        let verified = match &self.key {
+            None => smt_verify::verify_development_within(bytes, &self.genesis.0, self.max_gap),
+            Some(key) => key.verify_within(bytes, &self.genesis, self.max_gap),
+        };
+        verified.map_err(|error| match error {
+            Refused::Gap { time_us, oldest_us, max_us } => format!(
+                "the header of the file's shard ({}) is more than {} newer than the proof's oldest header ({}), and the sums of \
+                 money are only as recent as that. Another shard may have stopped, or the prover has kept an old header. Fetch a \
+                 newer file, or allow the gap with --max-gap DURATION or --max-gap any",
+                Date::of(time_us).text,
+                duration(Duration::from_micros(max_us)),
+                Date::of(oldest_us).text
+            ),
+            error => error.to_string(),
+        })
     }
 
-    /// Checks a file that must have a path.
-    fn path(&self, file: &Path) -> Result<smt_verify::Path, Failure> {
+    /// Checks a file that must have a path. Also returns the time of its proof's oldest header.
+    fn path(&self, file: &Path) -> Result<(smt_verify::Path, u64), Failure> {
         let verified = self.verify(&read(file)?).map_err(|error| refused(format!("{}: {error}", file.display())))?;
-        path_of(file, verified.path)
+        Ok((path_of(file, verified.path)?, verified.state.oldest_us))
     }
 
     fn trust(&self) -> Trust {
@@ -261,20 +298,18 @@ fn text(bytes: &[u8]) -> String {
 }
 
 fn verify(choice: &Choice, flags: &Verify) -> Result<Report, Failure> {
-    let checker = Checker::new(choice, flags.genesis, &flags.kind)?;
+    let checker = Checker::new(choice, flags.genesis, &flags.kind, &flags.gap)?;
     let bytes = read(&flags.file)?;
     let Verified { state, time_us, path } = checker.verify(&bytes).map_err(refused)?;
-    let date = Date::of(time_us);
-    let header = path.as_ref().map_or("the oldest header".to_owned(), |path| format!("epoch {}", path.header.epoch));
-    let mut lines = vec![
-        format!("verified: a state of genesis {}", checker.genesis),
-        format!("{header}: {}", date.text),
-        format!("supply {}, global root {}", state.supply, Digest(state.global_root)),
-    ];
+    let warning = age_warning(time_us, state.oldest_us);
+    let mut lines = vec![format!("verified: a state of genesis {}", checker.genesis)];
+    lines.extend(path.as_ref().map(|path| format!("epoch {}: {}", path.header.epoch, Date::of(time_us).text)));
+    lines.push(format!("the oldest header: {}", Date::of(state.oldest_us).text));
+    lines.push(format!("supply {}, global root {}", state.supply, Digest(state.global_root)));
     let mut json = json!({
         "epochs": state.epochs.to_string(), "oldest_us": state.oldest_us.to_string(), "time_us": time_us.to_string(),
         "supply": state.supply.to_string(), "global_root": Digest(state.global_root).to_hex(),
-        "genesis_hash": checker.genesis.to_hex(), "bytes": bytes.len(), "old": date.warning.is_some(),
+        "genesis_hash": checker.genesis.to_hex(), "bytes": bytes.len(), "old": warning.is_some(),
     });
     let mut add = |text: String, name: &str, fields: Value| {
         lines.push(text);
@@ -287,18 +322,24 @@ fn verify(choice: &Choice, flags: &Verify) -> Result<Report, Failure> {
         add(text, name, fields);
     }
     if let Some(old) = &flags.after {
-        let earlier = checker.path(old)?;
+        let (earlier, _) = checker.path(old)?;
         let [name, old] = [&flags.file, old].map(|file| file.display());
         let unlinked = |error| refused(format!("{name} does not continue {old}: {error}"));
         path_of(&flags.file, path)?.follows(&earlier).map_err(unlinked)?;
         let epoch = earlier.header.epoch;
         add(format!("continues {old}, of epoch {epoch}"), "after", json!({ "epoch": epoch.to_string() }));
     }
-    lines.extend(date.warning.map(str::to_owned));
+    lines.extend(warning.map(str::to_owned));
     Ok(trusting(checker.trust(), lines.join("\n"), json))
 }
 
-/// The date of a file, by this machine's clock.
+/// The warning for a file of which either date is old.
+fn age_warning(time_us: u64, oldest_us: u64) -> Option<&'static str> {
+    let sums = "the oldest header is old, and the sums of money are only as recent as it";
+    Date::of(time_us).warning.or(Date::of(oldest_us).warning.and(Some(sums)))
+}
+
+/// A date of a file, by this machine's clock.
 struct Date {
     text: String,
     /// Set unless the state is known to be recent.
@@ -327,19 +368,19 @@ impl Date {
 }
 
 fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
-    let checker = Checker::new(choice, flags.genesis, &flags.kind)?;
+    let checker = Checker::new(choice, flags.genesis, &flags.kind, &flags.gap)?;
     let (mut accounts, mut payments) = (Vec::new(), Vec::new());
     for file in &flags.files {
-        let path = checker.path(file)?;
+        let (path, oldest_us) = checker.path(file)?;
         match path.shown {
-            Shown::Account(account) => accounts.push((account, path)),
+            Shown::Account(account) => accounts.push((account, path, oldest_us)),
             Shown::Payment(payment) => payments.push((payment, file, path)),
             Shown::Object(_) => {
                 return Err(refused(format!("{} proves neither an account nor a payment", file.display())));
             }
         }
     }
-    accounts.sort_by_key(|(account, _)| account.epoch);
+    accounts.sort_by_key(|(account, ..)| account.epoch);
     let [before, after] = accounts.as_slice() else {
         return Err(refused(format!("expected two files of the account, got {}", accounts.len())));
     };
@@ -367,11 +408,15 @@ fn audit(choice: &Choice, flags: &Audit) -> Result<Report, Failure> {
         smt_verify::audit(&before.1, &after.1, &payments, fee.unwrap_or(0)).map_err(explained)?;
     let in_fees = if fees > 0 { format!(" and {fees} in fees") } else { String::new() };
     let (address, count) = (checker.address(&after.1, &after.0.address), payments.len());
-    let warning = Date::of(after.1.header.time_us).warning;
-    let [(start, before), (end, after)] = [before, after].map(|(account, path)| {
+    let warning = age_warning(after.1.header.time_us, after.2);
+    let [(start, before), (end, after)] = [before, after].map(|(account, path, oldest_us)| {
         let (balance, epoch, time_us) = (account.entry.unwrap_or_default().0, account.epoch, path.header.time_us);
-        let text = format!("{balance} in epoch {epoch} of its shard ({})", Date::of(time_us).text);
-        (text, json!({ "epoch": epoch.to_string(), "balance": balance.to_string(), "time_us": time_us.to_string() }))
+        let [date, oldest] = [time_us, *oldest_us].map(|time_us| Date::of(time_us).text);
+        let json = json!({
+            "epoch": epoch.to_string(), "balance": balance.to_string(), "time_us": time_us.to_string(),
+            "oldest_us": oldest_us.to_string(),
+        });
+        (format!("{balance} in epoch {epoch} of its shard ({date}; the oldest header: {oldest})"), json)
     });
     let mut lines = vec![
         format!("verified: {address} had {start}"),

@@ -1,66 +1,115 @@
-//! Publishes the program of the shielded pool, creates a pool and seals it.
+//! Creates the shielded pool that a genesis names. Each step first looks at what is missing, so a repeated command continues the work.
 
 use super::cli::Signer;
-use super::gas::set_rates;
-use super::operate::Signing;
-use super::publish::deploy;
-use super::purchase::{Purchase, Supplies};
-use super::registry::{bytes, call};
-use super::session::Session;
+use super::operate::{PATIENCE, Signing};
+use super::publish::{standing, upload};
+use super::purchase::{Supplies, provide};
+use super::registry::{bytes, call, encode};
+use super::session::{Session, usage};
 use crate::wallet::choice::Choice;
 use crate::wallet::cli::Payer;
-use crate::wallet::cli::private::{CreatePool, POOL_UNITS};
-use smt_api::schema::{Faucet, TIMEOUT_MS_MAX, WaitFor};
-use smt_api::wire::Decimal;
-use smt_base::output::{Failure, say};
+use crate::wallet::cli::private::CreatePool;
+use smt_api::methods;
+use smt_api::schema::{Faucet, ReadMode, ReadObject, TIMEOUT_MS_MAX, WaitFor};
+use smt_api::wire::{Decimal, HexBytes};
+use smt_base::durable;
+use smt_base::output::{Exit, Failure, say};
 use smt_genesis::shape::FAUCET_MAX;
-use smt_ledger::objects::RegistryMethod;
-use smt_pool::{FIRST_GAS, GUESTS_RATE, PROGRAM};
-use smt_private::{Node, PoolKey, development};
-use smt_types::gas::{LEAST_GAS, Rates};
-use smt_types::{Address, Amount};
+use smt_ledger::objects::{NO_ARGUMENTS, RegistryMethod};
+use smt_pool::{
+    ADD_KEY_PART, Data as _, FIRST_GAS, GUESTS_RATE, HEAD, Head, KeyFile, PROGRAM, first_units, program_hash,
+};
+use smt_private::{NetworkPool, Node};
+use smt_types::Address;
+use std::path::Path;
 
-/// Creates a sealed pool in the node's shard. Without flags it is that of a development network, which costs the user nothing.
+/// Creates the pool, gives it its first storage and gas, and stores its proving key there. Without flags it is the pool of a development
+/// network, which costs the user nothing.
 ///
 /// # Errors
-/// Those of `object publish`.
+/// The file is not the key that the genesis names, or those of `object publish`.
 pub fn create_pool(
     choice: &Choice,
     node: &Node,
-    key: &PoolKey,
+    pool: &NetworkPool,
     flags: Option<&CreatePool>,
-) -> Result<Address, Failure> {
-    let session = &Session::open(node.remote().clone(), choice)?;
-    let (signer, units, yes) = match flags {
-        Some(CreatePool { payer: Payer { from, key_file, passphrase }, units, yes, .. }) => {
+) -> Result<(), Failure> {
+    let key = read_key(pool, flags.and_then(|flags| flags.file.as_deref()))?;
+    let session = Session::open(node.remote().clone(), choice)?;
+    let address = session.show(&pool.address);
+    let shard = pool.address.shard(session.info.level);
+    let text = format!("the pool lives in shard {shard}, so create it through a node of that shard (--rpc URL)");
+    let session = &session.near(Some(&address)).map_err(|_| usage(text))?;
+    let (signer, yes) = match flags {
+        Some(CreatePool { payer: Payer { from, key_file, passphrase }, yes, .. }) => {
             let signer = Signer { from: from.clone(), key_file: key_file.clone(), passphrase: passphrase.clone() };
-            (Signing::of(choice.dir()?, session, &signer)?, *units, *yes)
+            (Signing::of(choice.dir()?, session, &signer)?, *yes)
         }
-        None => (funded_by_faucet(session, node)?, POOL_UNITS, true),
+        None => (funded_by_faucet(session, node)?, true),
     };
-    let unit_price = session.quota(&signer.key.public().address())?.price;
-    let arguments = key.pool_arguments(node, unit_price.map(|price| Amount(price.0)))?;
-    let question = "A pool is sealed, so it keeps its program, its storage and its gas for ever. Create it?";
-    let supplies = Supplies { units, gas: FIRST_GAS };
-    let pool = deploy(session, &signer, (PROGRAM, &arguments), supplies, (Some(question), yes))?;
-    if flags.is_none() && session.prices().is_some() {
-        fund_listing(session, &signer, node)?;
+    let is_new = !pool.exists(node)?;
+    let module = if is_new { standing(session, &signer, PROGRAM)?.0 } else { None };
+    let supplies = missing_supplies(session, &pool.address, &key)?;
+    if is_new || supplies.units > 0 || supplies.gas > 0 {
+        if session.prices().is_some() {
+            say("The pool is sealed and has no owner, so you never get its storage and gas back.");
+        }
+        provide(session, &signer, (module, supplies), (None, yes))?;
     }
-    say(&format!("Sealing {}.", session.show(&pool)));
-    set_rates(session, &signer, &pool, Rates { member: 0, guests: GUESTS_RATE })?;
-    call(session, &signer, RegistryMethod::Seal, &(bytes(&pool.0),)).map(|_| pool)
+    if is_new {
+        upload(session, &signer, module)?;
+        let arguments = (bytes(&program_hash().0), bytes(&pool.terms.to_arguments()), GUESTS_RATE);
+        // Another wallet may have been faster.
+        match call(session, &signer, RegistryMethod::Found, &arguments) {
+            Err(failure) if failure.kind != "exists" => return Err(failure),
+            _ => {}
+        }
+    }
+    missing_supplies(session, &pool.address, &key)?.pass_on(session, &signer, &pool.address)?;
+    store_key(session, &signer, &pool.address, &key)
 }
 
-/// Buys the built-in table enough gas for the call that lists a development network's pool.
-fn fund_listing(session: &Session, signer: &Signing, node: &Node) -> Result<(), Failure> {
-    let mut purchase = Purchase::new(development::table(node));
-    purchase.gas = Some(session.price_of_gas(2 * LEAST_GAS)?);
-    purchase.make(session, signer, (None, true))?.map_or(Ok(()), |payment| payment.note())
+/// The proving key in `file`, if the genesis names it. The development key has no file.
+fn read_key(pool: &NetworkPool, file: Option<&Path>) -> Result<KeyFile, Failure> {
+    let key = file.map_or(Ok(KeyFile::default()), KeyFile::read);
+    let key = key.map_err(|error| Failure::new(Exit::Failed, "bad_proving_key", &error))?;
+    match file {
+        _ if key.hash() == pool.terms.proving_key => Ok(key),
+        Some(_) => Err(Failure::text(Exit::Failed, "other_key", "this is not the proving key that the genesis names")),
+        None => Err(usage("name the file of the proving key that the network's description has as `pool_key`")),
+    }
+}
+
+/// What the pool lacks of its first storage and gas. Once it has had gas, it buys its own.
+fn missing_supplies(session: &Session, pool: &Address, key: &KeyFile) -> Result<Supplies, Failure> {
+    if session.prices().is_none() {
+        return Ok(Supplies::default());
+    }
+    let units = first_units(key.parts().len()).saturating_sub(session.quota(pool)?.units);
+    Ok(Supplies { units, gas: if session.gas(pool)?.kept.0 < FIRST_GAS / 2 { FIRST_GAS } else { 0 } })
+}
+
+/// Sends the pool the parts of its proving key that it lacks.
+fn store_key(session: &Session, signer: &Signing, pool: &Address, key: &KeyFile) -> Result<(), Failure> {
+    let (object, arguments) = (session.show(pool).into(), HexBytes(NO_ARGUMENTS.to_vec()));
+    let query = ReadObject { object, method: HEAD, arguments, read: Some(ReadMode::Confirmed), after: None };
+    let head = Head::from_bytes(&session.remote.call::<methods::ReadObject>(&query)?.answer.0).unwrap_or_default();
+    let (hashes, count) = (key.hashes(), key.parts().len());
+    let stored = hashes.iter().position(|hash| *hash == head.missing_key).unwrap_or(0);
+    for ((part, rest), number) in key.parts().zip(hashes.iter().skip(1)).zip(0usize..).skip(stored) {
+        if number == stored || number.is_multiple_of(20) {
+            say(&format!("The pool has {number} of the {count} parts of its proving key."));
+        }
+        signer.operate((*pool, ADD_KEY_PART, &encode(&(bytes(part), bytes(rest)))?), PATIENCE)?;
+    }
+    Ok(())
 }
 
 /// A key for this pool alone, with the faucet's money if the network has prices.
 fn funded_by_faucet(session: &Session, node: &Node) -> Result<Signing, Failure> {
-    let mut signer = Signing::of(node.dir(), session, &Signer::default())?;
+    let dir = node.dir();
+    durable::make_dir(&dir).map_err(|error| Failure::file(&dir, &error))?;
+    let mut signer = Signing::of(dir, session, &Signer::default())?;
     signer.sponsor = None;
     if session.prices().is_some() {
         let request = Faucet {

@@ -305,6 +305,9 @@ pub struct Open {
     /// Name of a key, or an address [default: the wallet's only key]
     #[arg(value_name = "ACCOUNT")]
     pub account: Option<String>,
+    /// It is needed only if the key has open private payments.
+    #[command(flatten)]
+    pub passphrase: PassphraseSource,
 }
 
 /// Flags of `wallet finish`.

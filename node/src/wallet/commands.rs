@@ -20,7 +20,7 @@ use smt_api::error::ErrorKind;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, finish, one_line, say};
 use smt_pool::PrivateAddress;
-use smt_private::{Node, PoolKey};
+use smt_private::{NetworkPool, Node};
 use smt_types::address::Hrp;
 use smt_types::payment::read_call;
 use smt_types::{Address, Digest, NetworkId};
@@ -32,8 +32,8 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-/// Creates a sealed pool. The caller supplies it, because the commands for objects build on those of the wallet.
-pub type PoolCreator = fn(&Choice, &Node, &PoolKey, Option<&CreatePool>) -> Result<Address, Failure>;
+/// Creates the network's pool. The caller supplies it, because the commands for objects build on those of the wallet.
+pub type PoolCreator = fn(&Choice, &Node, &NetworkPool, Option<&CreatePool>) -> Result<(), Failure>;
 
 /// The wallet's directory and its endpoints.
 struct Context {
@@ -200,7 +200,7 @@ pub(crate) fn account_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Addr
 fn payee_of(wallet_dir: &Path, hrp: Hrp, text: &str) -> Result<Address, Failure> {
     match account_of(wallet_dir, hrp, text) {
         Err(failure) if text == "registry" && failure.kind == "unknown_key" => Err(bad_address(
-            "the wallet cannot pay `registry` by name; to buy storage or gas, run: smt-node object fund [ADDRESS] --units N or --gas AMOUNT",
+            "the wallet cannot pay `registry` by name; to buy storage or gas, run: smt-node object fund [ADDRESS] --units N or --gas MONEY",
         )),
         found => found,
     }
@@ -224,7 +224,8 @@ fn check_prefix(found: Hrp, wanted: Hrp, what: &str) -> Result<(), Failure> {
             Exit::Failed,
             ErrorKind::WrongPrefix.word(),
             format!(
-                "{what} belongs to another network: its prefix is {} instead of {}. --network chooses the network",
+                "{what} belongs to another network: its prefix is {} instead of {}. --network chooses the network, \
+                 and `wallet list` shows your own keys with its prefix",
                 found.as_str(),
                 wanted.as_str()
             ),

@@ -97,6 +97,41 @@ fn spent_money_cannot_be_shown_under_a_later_date() {
     reader.refuses("verify honest --after whole", "whole shows no account, payment or object");
 }
 
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn a_file_whose_dates_are_far_apart_is_refused_unless_the_reader_allows_it() {
+    let local = Local::start(3, 3, 300);
+    let (net, first) = (&local.net, &local.net.endpoints[0]);
+    let (prover, alice) = (Prover::at(first), net.person(first.node.shard, 0).text());
+    let reader = Reader::new(&prover);
+    let file = |name: &str| reader.folder.path().join(name);
+    prover.prove();
+    prover.prove_until(1, 1);
+    prover.prove_until(2, 1);
+    let headers = prover.prove_until(0, 1);
+    reader.fetch(first, &format!("--account {alice} --out honest"));
+
+    // The prover keeps a header of the last shard that is two hours old.
+    let mut stale = headers.clone();
+    stale[2].dense.time_us -= 2 * 3_600_000_000;
+    let mut made = [&prover.of_headers(&stale), &fs::read(file("honest")).unwrap()[PROOF_FILE_BYTES..]].concat();
+    let sibling = PROOF_FILE_BYTES + 1 + headers[0].to_bytes().len() + 32;
+    made[sibling..sibling + 32].copy_from_slice(stale[2].poseidon().as_bytes());
+    fs::write(file("made"), made).unwrap();
+    for words in ["verify made", "verify made --max-gap 1h", "verify honest --after made", "audit honest made"] {
+        reader.refuses(words, "allow the gap with --max-gap");
+    }
+    for gap in ["3h", "any"] {
+        let shown = reader.check(&format!("verify made --max-gap {gap}")).unwrap();
+        assert_eq!(
+            (&shown["time_us"], &shown["oldest_us"], &shown["old"]),
+            (&time(&headers[0]), &time(&stale[2]), &json!(true))
+        );
+    }
+    let audited = reader.check("audit honest made --max-gap any").unwrap();
+    assert_eq!((&audited["after"]["oldest_us"], &audited["old"]), (&time(&stale[2]), &json!(true)));
+}
+
 /// The replicas run twice from one genesis, so their keys sign two histories.
 #[test]
 #[ignore = "slow: scripts/test networks"]

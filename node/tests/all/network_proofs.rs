@@ -92,7 +92,10 @@ fn is_proven(shards: u16, replicas: u8, epoch_ms: u32) -> (Local, Prover, Vec<Sn
     home.pay(&signed, WaitFor::Snapshotted);
     let epoch = home.info().unwrap().epoch.0;
     prover.prove();
-    let headers = prover.prove_until(payer.shard.index() as usize, epoch);
+    // The light client refuses a path beside a header of genesis.
+    let headers = std::iter::repeat_with(|| prover.prove_until(payer.shard.index() as usize, epoch))
+        .find(|headers| headers.iter().all(|header| header.epoch.0 > 0))
+        .unwrap();
     for endpoint in &net.endpoints {
         eventually(&format!("{} accepts the proof", endpoint.node), LONG, || prover.offer(endpoint, &headers));
     }
@@ -257,7 +260,8 @@ fn a_follower_gets_proofs_and_a_late_replica_does_not_wait_for_a_dead_shard() {
     assert_eq!(follower.transaction(signed.payment.id()).unwrap().stage, Stage::Proven);
     let reader = Reader::new(&prover);
     reader.fetch(&follower, &format!("--account {} --out account", alice.text()));
-    assert_eq!(reader.check("verify account").unwrap()["account"]["next_seq"], "1");
+    // The dead shard's header may be more than a minute old by now.
+    assert_eq!(reader.check("verify account --max-gap any").unwrap()["account"]["next_seq"], "1");
 }
 
 #[test]

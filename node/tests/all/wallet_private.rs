@@ -1,11 +1,13 @@
 //! Private payments with the binary and real proofs: across kills, behind a lying endpoint, and from several wallets at once.
 
+mod expiry;
 pub mod proxy;
 mod search;
+mod testnet;
 pub mod user;
 
 use crate::support::join::{Home, Network, Running, SEED};
-use crate::support::net::{LONG, Person, Process, Rng, copy, node, smt, text, turn};
+use crate::support::net::{LONG, Person, Process, Rng, copy, eventually, node, text, turn};
 use proxy::Proxy;
 use search::{files_with, forms_of_amount, forms_of_bytes};
 use serde_json::{Value, json};
@@ -14,9 +16,11 @@ use smt_genesis::load_account;
 use smt_harness::output;
 use smt_pool::{Data as _, Entry, PrivateAddress};
 use smt_types::address::Hrp;
-use smt_types::{Address, ShardAddress};
+use smt_types::{Address, Canonical as _, Operation, ShardAddress, SignedOperation};
+use smt_wallet::phrase::Phrase;
+use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc;
+use std::sync::{Arc, mpsc};
 use user::User;
 
 const SUBMIT: &str = "smt_submitOperation";
@@ -33,12 +37,12 @@ fn a_payment_survives_kills_leaves_no_trace_and_is_restored_from_the_phrase() {
     output(&mut home.genesis(&format!("--seed {SEED} --epoch-ms 400 --accounts 4 --balance {}", 2 * DEPOSIT))).unwrap();
     let mut network = Network::of(&home, |node| home.listed(node));
     let net = network.net();
-    let [of_alice, of_pool, of_carol] = [0, 1, 2].map(|index| ShardAddress::new(1, index).unwrap());
-    let pool = User::new(net.at(node(of_pool, 1)).client.url()).get("pool show", "pool");
+    let [of_pool, of_alice, of_carol] = [0, 1, 2].map(|index| ShardAddress::new(1, index).unwrap());
+    let pool = User::new(net.at(node(of_carol, 1)).client.url()).get("pool show", "pool");
     assert!(of_pool.contains(&Address::parse(&pool).unwrap().1));
 
     let proxy = Proxy::before(net.at(node(of_alice, 0)));
-    let alice = User::with_seed(&proxy.url, &Key::from(load_account(SEED, of_alice, 0)).export());
+    let alice = User::with_account(&proxy.url, &Key::from(load_account(SEED, of_alice, 0)).export());
     let bob = User::new(&proxy.url);
     let (public, private) = (bob.get("new --phrase-out phrase KEY", "address"), bob.address());
     let phrase = bob.read("phrase");
@@ -93,8 +97,22 @@ fn a_payment_survives_kills_leaves_no_trace_and_is_restored_from_the_phrase() {
 
 /// Runs a command, and kills it while it waits for the answer to `method`.
 fn kill_at(proxy: &Proxy, user: &User, line: &str, method: &'static str, is_passed_on: bool) {
+    kill_if(proxy, user, line, (method, is_passed_on), |_| true);
+}
+
+/// The same at the first such request that `is_meant`.
+fn kill_if(
+    proxy: &Proxy,
+    user: &User,
+    line: &str,
+    (method, is_passed_on): (&'static str, bool),
+    is_meant: impl Fn(&Value) -> bool + Send + Sync + 'static,
+) {
     let (tell, reached) = mpsc::channel();
-    proxy.lie(method, move |_, pass_on| {
+    proxy.lie(method, move |request, pass_on| {
+        if !is_meant(request) {
+            return pass_on();
+        }
         let reply = if is_passed_on { pass_on() } else { json!({}) };
         let (hold, released) = mpsc::channel::<()>();
         drop(tell.send(hold));
@@ -102,9 +120,18 @@ fn kill_at(proxy: &Proxy, user: &User, line: &str, method: &'static str, is_pass
         reply
     });
     let mut wallet = Process::spawn(user.command(line));
-    let _held = reached.recv_timeout(3 * LONG).unwrap_or_else(|_| panic!("{line}: {}", wallet.errors()));
+    let _held = eventually(line, 3 * LONG, || {
+        wallet.check_running().unwrap();
+        reached.try_recv()
+    });
     wallet.kill();
     proxy.be_honest();
+}
+
+/// The operation that a request submits.
+fn operation(request: &Value) -> Operation {
+    let bytes = hex::decode(request["params"]["operation"].as_str().unwrap()).unwrap();
+    SignedOperation::from_bytes(&bytes, bytes.len()).unwrap().operation
 }
 
 /// A development network of one shard.
@@ -116,17 +143,31 @@ struct Dev {
 
 impl Dev {
     fn start(more: &[&str]) -> Dev {
+        Dev::start_with(more, |_| {})
+    }
+
+    fn start_with(more: &[&str], prepare: impl FnOnce(&mut Command)) -> Dev {
         let state = tempfile::tempdir().unwrap();
-        let mut process = Process::on(state.path(), &[&["--shards", "1", "--epoch-ms", "200"], more].concat(), |_| {});
+        let mut process = Process::on(state.path(), &[&["--shards", "1", "--epoch-ms", "200"], more].concat(), prepare);
         Dev { line: process.ready(), _process: process, _state: state }
     }
 
     /// A new wallet with one of the funded keys.
     fn user(&self, key: usize) -> User {
-        User::with_seed(
+        User::with_account(
             self.line["rpc"][key % 3]["url"].as_str().unwrap(),
             self.line["keys"][key]["seed"].as_str().unwrap(),
         )
+    }
+
+    fn proxy(&self) -> Arc<Proxy> {
+        Proxy::before(&Process::endpoints(&self.line)[0])
+    }
+
+    fn user_behind(&self, proxy: &Proxy, key: usize) -> User {
+        let mut user = self.user(key);
+        user.url.clone_from(&proxy.url);
+        user
     }
 
     fn account(&self, key: usize) -> &str {
@@ -139,12 +180,8 @@ impl Dev {
 fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     let _turn = turn();
     let dev = Dev::start(&[]);
-    let proxy = Proxy::before(&Process::endpoints(&dev.line)[0]);
-    let behind_proxy = |key| {
-        let mut user = dev.user(key);
-        user.url.clone_from(&proxy.url);
-        user
-    };
+    let proxy = dev.proxy();
+    let behind_proxy = |key| dev.user_behind(&proxy, key);
     let (alice, bob) = (behind_proxy(0), dev.user(1));
     bob.done("pool show");
     alice.done("shield KEY --amount 1000");
@@ -155,7 +192,7 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     let send = |amount: u64| format!("send KEY --to {} --amount {amount}", bob.address());
     proxy.lie(SUBMIT, |_, _| refusal("bad_proof"));
     alice.fails(&send(100), 3, "bad_proof");
-    alice.fails(&send(99), 3, "in_the_way");
+    alice.fails(&send(99), 3, "bad_proof");
     proxy.lie(SUBMIT, |_, _| shortage("no_gas", false));
     assert!(alice.fails(&send(100), 3, "no_gas").contains("object fund"));
     proxy.lie(SUBMIT, |_, _| shortage("rate_used_up", true));
@@ -168,22 +205,27 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
         .filter(|(request, _)| request["method"] == SUBMIT)
         .for_each(|(request, _)| drop(proxy.forward(request)));
     assert_eq!(alice.done(&send(100))["resumed"], true);
+    alice.fails(&send(99), 1, "superseded");
     assert_eq!((alice.balance(), bob.balance()), (900, 100));
 
-    // It shows the terms in an older state than the seal.
-    let is_of_terms = |request: &Value| request["params"]["key"] == hex::encode(smt_pool::TERMS_KEY);
-    let old_terms = before_payment.iter().rfind(|(request, _)| is_of_terms(request)).unwrap().1.clone();
+    // It shows the head in an older state than the log's time, which could make a transfer that has run look expired.
+    let is_of_head = |request: &Value| request["params"]["key"] == hex::encode(smt_pool::HEAD_KEY);
+    let old_head = before_payment.iter().rfind(|(request, _)| is_of_head(request)).unwrap().1.clone();
     proxy.lie(
         "smt_getObjectProof",
-        move |request, pass_on| if is_of_terms(request) { old_terms.clone() } else { pass_on() },
+        move |request, pass_on| if is_of_head(request) { old_head.clone() } else { pass_on() },
     );
-    alice.fails("private balance KEY --timeout 1", 3, "stale_state");
+    behind_proxy(0).fails("private balance KEY --timeout 1", 3, "stale_state");
 
     // It shows the state before the payment, or alters the log.
     proxy.lie("smt_getObjectProof", move |request, _| {
         before_payment.iter().rfind(|(earlier, _)| earlier["params"] == request["params"]).unwrap().1.clone()
     });
-    alice.fails("private balance KEY --timeout 1", 3, "stale_state");
+    // The wallet asks for the log all the same, or the endpoint could find out at which head its copy ends.
+    let reads = || proxy.seen().iter().filter(|(request, _)| request["method"] == "smt_readObject").count();
+    let before = reads();
+    alice.fails("private balance KEY --timeout 1", 3, "not_shown");
+    assert!(reads() > before);
     let alter = |change: fn(&mut Vec<Entry>)| {
         proxy.lie("smt_readObject", move |_, pass_on| {
             let mut reply = pass_on();
@@ -264,15 +306,16 @@ fn at_once<const N: usize>(users: [&User; N], line: &str) -> [Value; N] {
 /// Repeats a payment while the journal of the other kind cannot be read. Only a new payment needs that journal.
 fn resumes_beside_a_damaged_journal(user: &User, line: &str, key: &str, is_public: bool) {
     let keys = files_with(&user.dir.path().join("wallet/networks"), &[b"/keys/".to_vec()]);
-    let other = keys.iter().find(|file| file.iter().any(|part| part == "pools") == is_public).unwrap();
-    let (open, aside) = (other.parent().unwrap().with_file_name("open"), user.dir.path().join("aside"));
-    std::fs::rename(&open, &aside).unwrap();
-    std::fs::write(&open, "damaged").unwrap();
+    let other = keys.iter().find(|file| file.iter().any(|part| part == "pool") == is_public).unwrap();
+    let name = if is_public { "keys" } else { "open" };
+    let (needed, aside) = (other.parent().unwrap().with_file_name(name), user.dir.path().join("aside"));
+    std::fs::rename(&needed, &aside).unwrap();
+    std::fs::write(&needed, "damaged").unwrap();
     assert_eq!(user.done(&format!("{line} --idempotency-key {key}"))["resumed"], true);
     let new = user.command(&format!("{line} --idempotency-key new")).output().unwrap();
-    assert!(!new.status.success() && text(&new).contains("/open"), "{}", text(&new));
-    std::fs::remove_file(&open).unwrap();
-    std::fs::rename(&aside, &open).unwrap();
+    assert!(!new.status.success() && text(&new).contains(&format!("/{name}")), "{}", text(&new));
+    std::fs::remove_file(&needed).unwrap();
+    std::fs::rename(&aside, &needed).unwrap();
 }
 
 #[test]
@@ -289,21 +332,14 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     let transfer = storage + gas;
     alice.fails(&format!("shield KEY --amount {}", number(&pool["least_deposit"]) - 1), 1, "deposit_too_small");
 
-    // The pool has gas, and pays only for guests.
-    let [endpoint, ..] = &Process::endpoints(&dev.line)[..] else { panic!("the network has endpoints") };
-    let proxy = Proxy::before(endpoint);
-    let funds = proxy
+    // The pool has gas, and pays for its callers, who are all guests.
+    let funds = dev
+        .proxy()
         .forward(&json!({ "jsonrpc": "2.0", "id": 1, "method": "smt_getGas", "params": { "address": pool["pool"] } }));
-    let funds = ["balance", "member_rate", "guests_rate"].map(|name| number(&funds["result"][name]));
-    assert_eq!(funds, [smt_pool::FIRST_GAS, 0, smt_pool::GUESTS_RATE]);
-    proxy.lie("smt_getGas", |_, pass_on| {
-        let mut reply = pass_on();
-        reply["result"]["guests_rate"] = "0".into();
-        reply
-    });
-    let mut warned = dev.user(2);
-    warned.url.clone_from(&proxy.url);
-    warned.fails(&format!("shield KEY --amount {NOTE}"), 3, "not_sponsored");
+    let funds = ["balance", "guests_rate"].map(|name| number(&funds["result"][name]));
+    // Each of the two wallets may have given it the first gas.
+    let is_expected = |gifts| funds == [gifts * smt_pool::FIRST_GAS, smt_pool::GUESTS_RATE];
+    assert!(is_expected(1) || is_expected(2), "{funds:?}");
 
     let shield = format!("shield KEY --amount {} --timeout 120", NOTE + storage);
     at_once([&alice, &alice], &format!("{shield} --idempotency-key first"));
@@ -340,65 +376,107 @@ fn wallets_work_at_once_merge_notes_and_account_for_every_fee() {
     let kinds: Vec<_> = history["entries"].as_array().unwrap().iter().map(|entry| &entry["kind"]).collect();
     assert_eq!(kinds, ["unshielded", "sent", "sent", "sent", "merged", "shielded", "shielded", "shielded"]);
     assert_eq!(history["entries"][1]["payee"], bob.address());
-    auditor.fails(&send(1), 1, "not_a_key");
+    auditor.fails(&send(1), 2, "no_private_key");
+
+    // A third note that is worth less than its merge stays behind, and the command says so.
+    bob.done(&shield);
+    bob.done(&shield);
+    alice.done(&send(7));
+    let all = format!("send KEY --to {} --amount all --idempotency-key all", alice.address());
+    let paid = bob.done(&all);
+    assert_eq!((number(&paid["amount"]), number(&paid["left"]), bob.balance()), (2 * NOTE - transfer, 7, 7));
+    bob.sees(&all, "7 is left");
 }
 
 #[test]
 #[ignore = "slow: scripts/test networks"]
-fn only_a_sealed_pool_with_the_right_program_key_and_network_is_used() {
+fn wallets_with_different_notes_send_the_same_requests_when_they_read() {
+    let _turn = turn();
+    let dev = Dev::start(&[]);
+    let proxy = dev.proxy();
+    let [alice, bob, carol] = [0, 1, 2].map(|key| dev.user_behind(&proxy, key));
+    // Alice's and Bob's copies of the log end with their own entries. Carol has no notes.
+    alice.done("shield KEY --amount 1000");
+    assert_eq!(alice.balance(), 1000);
+    bob.done("shield KEY --amount 50");
+    bob.done(&format!("send KEY --to {} --amount 20", alice.address()));
+    assert_eq!(carol.balance(), 0);
+
+    for line in ["private balance KEY", "private history KEY"] {
+        let [first, second, third] = [&alice, &bob, &carol].map(|user| {
+            let before = proxy.seen().len();
+            user.done(line);
+            proxy.seen().into_iter().skip(before).map(|(request, _)| request).collect::<Vec<_>>()
+        });
+        assert!(first.iter().any(|request| request["method"] == "smt_readObject"), "{first:?}");
+        assert_eq!((&first, &first), (&second, &third), "{line}");
+    }
+    assert_eq!((alice.balance(), bob.balance()), (1020, 30));
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn the_phrase_opens_the_private_balance_and_the_public_key_does_not() {
+    let _turn = turn();
+    let dev = Dev::start(&[]);
+    let url = dev.user(0).url;
+    let alice = User::new(&url);
+    let account = alice.get("new --phrase-out phrase KEY", "address");
+    alice.done("faucet");
+    alice.done("shield KEY --amount 1000");
+    let (phrase, exit) = (alice.read("phrase"), format!("unshield KEY --to {} --amount all", dev.account(1)));
+
+    let public = *Phrase::parse(&phrase).unwrap().key(0).as_bytes();
+    let (with_file, importer) = (User::with_seed(&url, &hex::encode(public)), User::new(&url));
+    importer.write("key", &hex::encode(public));
+    assert_eq!(importer.get("import --key-file key KEY", "address"), account);
+    for line in ["private address KEY", "private balance KEY", "shield KEY --amount 5", &exit] {
+        with_file.fails(line, 2, "no_private_key");
+        importer.fails(line, 1, "no_private_key");
+    }
+    // A thief is not bound by those refusals.
+    let thief = User::with_secrets(&url, public, public);
+    assert_eq!(thief.balance(), 0);
+    thief.fails(&format!("unshield KEY --to {} --amount 1", dev.account(1)), 1, "insufficient_funds");
+
+    let heir = User::new(&url);
+    heir.write("phrase", &phrase);
+    heir.done("recover --phrase-file phrase KEY");
+    assert_eq!((heir.address(), heir.balance()), (alice.address(), 1000));
+    assert_eq!(heir.get(&exit, "amount"), "1000");
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn wrong_payees_are_refused_and_creating_the_pool_again_changes_nothing() {
     let _turn = turn();
     let dev = Dev::start(&[]);
     let (alice, bob) = (dev.user(0), dev.user(1));
-    let object = |line: &str| {
-        let mut command = smt(&["object", "--json", "--wallet-dir", "wallet", "--rpc", &alice.url]);
-        let ended = command.args(line.split(' ')).current_dir(&alice.dir).output().unwrap();
-        assert!(ended.status.success(), "{line}: {}", text(&ended));
-        serde_json::from_slice::<Value>(&ended.stdout).unwrap()["object"].as_str().unwrap_or_default().to_owned()
-    };
-    let key = hex::encode(smt_pool::VerifyingKey::development().as_bytes());
-    let (genesis, other_genesis) = (dev.line["genesis"].as_str().unwrap(), "07".repeat(32));
-    let with_custom_section = [smt_pool::PROGRAM, &[0, 2, 1, b'x']].concat();
-    for (module, network, kind) in [
-        (smt_pool::PROGRAM, genesis, "not_sealed"),
-        (with_custom_section.as_slice(), genesis, "other_program"),
-        (smt_pool::PROGRAM, other_genesis.as_str(), "wrong_network"),
-    ] {
-        std::fs::write(alice.dir.path().join("pool.wasm"), module).unwrap();
-        let pool =
-            object(&format!("publish pool.wasm {}", json!({ "network": network, "key": key, "storage_fee": 0 })));
-        if kind != "not_sealed" {
-            object(&format!("call registry seal {pool} --yes"));
-        }
-        alice.fails(&format!("pool use {pool}"), 1, kind);
-    }
-
-    let key = alice.get(&format!("pool make-key --out {}", alice.dir.path().display()), "file");
-    let pool = alice.get(&format!("pool create KEY --proving-key {key} --yes"), "pool");
+    let pool = alice.get("pool create KEY --yes", "pool");
     alice.done("shield KEY --amount 1000");
-    bob.fails(&format!("pool use {pool}"), 1, "other_key");
-    assert_eq!(bob.get(&format!("pool use {pool} --proving-key {key}"), "key"), "solo");
+    let again = bob.done("pool create KEY --yes");
+    assert_eq!([&again["pool"], &again["key"], &again["shielded"]], [pool.as_str(), "insecure", "1000"]);
+
     let address = bob.address();
     let elsewhere = bob.get("private address KEY --kind test", "address");
     alice.fails(&format!("send KEY --to {elsewhere} --amount 1"), 1, "wrong_prefix");
     alice.fails(&format!("send KEY --to {address}q --amount 1"), 1, "bad_address");
     alice.fails(&format!("unshield KEY --to {address} --amount 1"), 1, "bad_address");
     alice.fails(&format!("unshield KEY --to {pool} --amount 1"), 1, "bad_address");
-    let send = format!("send KEY --to {address} --amount all --idempotency-key order");
-    alice.done(&send);
+    assert_eq!(alice.get(&format!("send KEY --to {address} --amount all"), "left"), "0");
     assert_eq!(bob.balance(), 1000);
-    alice.done("pool create KEY --yes");
-    assert_eq!(alice.get(&send, "pool"), pool, "an idempotency key holds in the next pool too");
-    a_network_of_value_warns_and_refuses_weak_keys(&key);
 }
 
-fn a_network_of_value_warns_and_refuses_weak_keys(solo_key: &str) {
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn a_network_of_value_warns_and_has_no_pool_unless_its_genesis_names_one() {
+    let _turn = turn();
     let (home, key) = (Home::empty("1", 3), load_account(SEED, ShardAddress::ROOT, 0));
     home.found(&format!("epoch_ms = 300\n[accounts]\n{} = 1000", key.public().address().to_bech32(Hrp::Main)));
     let network = Network::among(&home, |node| node.replica.0 == 0, |_, _| {});
     let endpoint = &network.endpoints()[0];
-    let user = User::with_seed(endpoint.client.url(), &Key::from(key).export());
+    let user = User::with_account(endpoint.client.url(), &Key::from(key).export());
     user.done(&format!("genesis --hash {}", endpoint.info().unwrap().genesis_hash));
     assert!(user.fails("shield KEY --amount 100", 1, "no_pool").contains("has audited"));
-    user.fails("pool create KEY --yes", 1, "insecure_key");
-    user.fails(&format!("pool create KEY --yes --proving-key {solo_key}"), 1, "insecure_key");
+    user.fails("pool create KEY --yes", 1, "no_pool");
 }

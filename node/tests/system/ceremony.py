@@ -12,7 +12,8 @@ Checks that
 
 1. smt-node accepts the key, lists the same contributions, and refuses a file with one taken out;
 2. snarkjs proves under the key, and under a development key that smt-node exports;
-3. with --pool: a network of value creates a pool with the key, and money goes in, to another wallet, and out.
+3. with --pool: a network of value names the key in its genesis, a user creates the pool, and money goes in,
+   to another wallet, and out.
 
 Needs npm, which fetches snarkjs.
 """
@@ -115,8 +116,8 @@ def new_wallet(folder):
 
 
 @contextlib.contextmanager
-def network_of_value(folder, owner):
-    """Runs three replicas, with all money in one account. Yields an endpoint and the genesis hash."""
+def network_of_value(folder, owner, key):
+    """Runs three replicas, with all money in one account and this key for the pool. Yields an endpoint and the genesis hash."""
     operators = ["ada", "bob", "eve"]
     addresses = (f"{HOST}:{port}" for port in launcher.reserve_ports(2 * len(operators)))
     for name in operators:
@@ -127,6 +128,7 @@ def network_of_value(folder, owner):
         shards = 1
         replicas = 3
         operators = {[f"{name}.operator" for name in operators]}
+        pool_key = "{key}"
         fee_accounts = ["{owner}"]
         accounts = {{ {owner} = {10**15} }}
     """)
@@ -150,16 +152,15 @@ def pool_key(folder):
 
 
 def pays_in_private(folder, key):
-    """Alice creates a pool with this key, and pays Bob in it."""
+    """Alice creates the network's pool with this key, and pays Bob in it. Bob gets the key from the pool."""
     alice, bob = folder / "alice", folder / "bob"
     owner, _ = new_wallet(alice), new_wallet(bob)
-    with network_of_value(folder, owner) as (url, genesis):
+    with network_of_value(folder, owner, key) as (url, genesis):
         wallet = lambda user, line: json.loads(run(user, f"wallet --json --rpc {url} {line}"))
         for user in (alice, bob):
             wallet(user, f"genesis --hash {genesis}")
-        pool = wallet(alice, f"pool create --proving-key ../{key} --yes")
+        pool = wallet(alice, f"pool create ../{key} --yes")
         assert pool["key"] == "ceremony", pool
-        wallet(bob, f"pool use {pool['pool']} --proving-key ../{key}")
         amount = int(pool["least_deposit"])
         wallet(alice, f"shield --amount {10 * amount}")
         wallet(alice, f"send --to {wallet(bob, 'private address')['address']} --amount {amount}")

@@ -88,10 +88,10 @@ class Network(launcher.Dev):
         find = lambda: re.search(r"(\d+) .* prove ", subprocess.run(children, capture_output=True, text=True).stdout)
         return int(until("a prover runs", find, 60)[1])
 
-    def verified(self, file, *subject, url=None):
+    def verified(self, file, *subject, url=None, flags=()):
         """Fetches the newest proof, with the path to a subject; what the light client says of it."""
         smt("light", "fetch", "--rpc", url or self.rpc, *subject, "--out", file)
-        return smt("light", "--json", "verify", file, "--development", "--genesis", self.about["genesis"])
+        return smt("light", "--json", "verify", file, "--development", "--genesis", self.about["genesis"], *flags)
 
     def next_proof(self, file):
         """Waits for a newer proof, and checks it. Somebody is paid meanwhile: a network at rest is proven once in ten minutes."""
@@ -206,8 +206,10 @@ def tree(options, folder):
         network.wait_for_all()
 
         whole = network.verified(folder / "bundle")
-        paid = network.verified(folder / "payment", "--payment", payment, url=network.endpoint_in("1")["url"])
-        entry = network.verified(folder / "entry", "--object", table, "--key", "colour")
+        # The other triangles keep their first proofs, however long this machine has taken since.
+        any_gap = ["--max-gap", "any"]
+        paid = network.verified(folder / "payment", "--payment", payment, url=network.endpoint_in("1")["url"], flags=any_gap)
+        entry = network.verified(folder / "entry", "--object", table, "--key", "colour", flags=any_gap)
         say(f"verified: the proof has {whole['bytes']} bytes, with the payment {paid['bytes']}, with the entry {entry['bytes']}")
         if not options.no_snarkjs:
             snarkjs(folder / "bundle", folder)

@@ -54,6 +54,7 @@ impl From<KeystoreError> for Failure {
             KeystoreError::Version { .. } => "newer_version",
             KeystoreError::Passphrase(_) => "wrong_passphrase",
             KeystoreError::NoPhrase(_) => "no_phrase",
+            KeystoreError::OnlyPublic(_) => "no_private_key",
             KeystoreError::Secret(inner) => return inner.into(),
             _ => "keystore",
         };

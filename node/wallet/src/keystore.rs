@@ -1,15 +1,16 @@
 //! Encrypted keys, one file each.
 //!
 //! A file is canonical JSON with the version, address, Argon2id cost and salt, XChaCha20-Poly1305 nonce, encrypted secret
-//! with its tag, and a BLAKE3 checksum. The secret is the seed (32 bytes), followed by the entropy of its recovery phrase
-//! if the key was made here. The encryption key is Argon2id(passphrase in Unicode form NFC, salt); version, address and
+//! with its tag, and a BLAKE3 checksum. The secret is the seed (32 bytes). Unless the key was imported, the seed of its private
+//! payments follows (32), and then the entropy of its recovery phrase if the key was made here.
+//! The encryption key is Argon2id(passphrase in Unicode form NFC, salt); version, address and
 //! cost are associated data. The checksum only distinguishes a damaged file from a wrong passphrase. The file's name is
 //! the key's name.
 //!
 //! Files have mode 0600 in a directory of mode 0700. Files that others can read are refused.
 
 use crate::phrase::Phrase;
-use crate::secret::{Passphrase, SecretError, Seed, random};
+use crate::secret::{Passphrase, SecretError, Seed, Seeds, random};
 use argon2::{Algorithm, Argon2, Params, Version};
 use chacha20poly1305::aead::{Aead, KeyInit, Payload};
 use chacha20poly1305::{XChaCha20Poly1305, XNonce};
@@ -149,6 +150,9 @@ pub enum KeystoreError {
     /// The key was not made by this wallet.
     #[error("key {0} was imported or recovered, so this wallet has no recovery phrase for it")]
     NoPhrase(KeyName),
+    /// The key is not from a recovery phrase.
+    #[error("key {0} was imported, so it has no private balance; use a key from `wallet new` or `wallet recover`")]
+    OnlyPublic(KeyName),
     /// Argon2 failed, for example for lack of memory.
     #[error("cannot derive the encryption key: {0}")]
     Derive(String),
@@ -256,9 +260,24 @@ impl Keystore {
         passphrase: &Passphrase,
         cost: Cost,
     ) -> Result<KeyEntry, KeystoreError> {
-        let seed = phrase.key(0);
-        let secret = Zeroizing::new([seed.as_bytes(), phrase.entropy().as_slice()].concat());
-        self.store(name, &secret, crate::address_of(&seed), passphrase, cost)
+        let Seeds { public, private } = phrase.seeds(0);
+        let secret = Zeroizing::new([public.as_bytes(), private.as_bytes(), phrase.entropy().as_slice()].concat());
+        self.store(name, &secret, crate::address_of(&public), passphrase, cost)
+    }
+
+    /// Encrypts both secrets of a recovered account into a new file.
+    ///
+    /// # Errors
+    /// As [`Keystore::create`].
+    pub fn create_recovered(
+        &self,
+        name: &KeyName,
+        Seeds { public, private }: &Seeds,
+        passphrase: &Passphrase,
+        cost: Cost,
+    ) -> Result<KeyEntry, KeystoreError> {
+        let secret = Zeroizing::new([public.as_bytes().as_slice(), private.as_bytes()].concat());
+        self.store(name, &secret, crate::address_of(public), passphrase, cost)
     }
 
     fn store(
@@ -329,15 +348,27 @@ impl Keystore {
         Ok(self.decrypt(name, passphrase)?.0)
     }
 
+    /// Decrypts a key together with the secret of its private payments.
+    ///
+    /// # Errors
+    /// As [`Keystore::unlock`], and [`KeystoreError::OnlyPublic`].
+    pub fn unlock_both(&self, name: &KeyName, passphrase: &Passphrase) -> Result<Seeds, KeystoreError> {
+        let (public, rest) = self.decrypt(name, passphrase)?;
+        let private = rest.first_chunk().ok_or_else(|| KeystoreError::OnlyPublic(name.clone()))?;
+        Ok(Seeds { public, private: Seed::new(*private) })
+    }
+
     /// Decrypts a key's recovery phrase.
     ///
     /// # Errors
     /// As [`Keystore::unlock`], and [`KeystoreError::NoPhrase`].
     pub fn phrase(&self, name: &KeyName, passphrase: &Passphrase) -> Result<Phrase, KeystoreError> {
-        self.decrypt(name, passphrase)?.1.ok_or_else(|| KeystoreError::NoPhrase(name.clone()))
+        let (_, rest) = self.decrypt(name, passphrase)?;
+        rest.get(32..).and_then(Phrase::from_entropy).ok_or_else(|| KeystoreError::NoPhrase(name.clone()))
     }
 
-    fn decrypt(&self, name: &KeyName, passphrase: &Passphrase) -> Result<(Seed, Option<Phrase>), KeystoreError> {
+    /// Returns the seed, and the rest of the secret.
+    fn decrypt(&self, name: &KeyName, passphrase: &Passphrase) -> Result<(Seed, Zeroizing<Vec<u8>>), KeystoreError> {
         let path = self.path(name);
         if !path.exists() {
             return Err(KeystoreError::Unknown { name: name.clone(), dir: self.dir.clone() });
@@ -349,12 +380,12 @@ impl Keystore {
         let payload = Payload { msg: &hidden, aad: &sealed.associated() };
         let opened = cipher(&composed(passphrase), &salt, sealed.cost)?.decrypt(&XNonce::from(nonce), payload);
         let opened = opened.map(Zeroizing::new).map_err(|_| KeystoreError::Passphrase(name.clone()))?;
-        let (bytes, entropy) = opened.split_first_chunk().ok_or_else(|| KeystoreError::Foreign(name.clone()))?;
+        let (bytes, rest) = opened.split_first_chunk().ok_or_else(|| KeystoreError::Foreign(name.clone()))?;
         let seed = Seed::new(*bytes);
         if crate::address_of(&seed) != address {
             return Err(KeystoreError::Foreign(name.clone()));
         }
-        Ok((seed, Phrase::from_entropy(entropy)))
+        Ok((seed, Zeroizing::new(rest.to_vec())))
     }
 
     /// The file of a key, whether it exists or not.

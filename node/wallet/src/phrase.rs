@@ -2,11 +2,12 @@
 //!
 //! [BIP-39] turns the English words into 64 bytes, with an empty BIP-39 passphrase. [SLIP-10] derives an ed25519 key from these, at the
 //! path `m/44'/7564660'/ACCOUNT'`. The coin type is `smt` in ASCII. A key has the same address in all networks, apart from the prefix.
+//! The secret of the account's private payments lies at `m/32'/7564660'/ACCOUNT'`, so neither of the two reveals the other.
 //!
 //! [BIP-39]: https://github.com/bitcoin/bips/blob/master/bip-0039.mediawiki
 //! [SLIP-10]: https://github.com/satoshilabs/slips/blob/master/slip-0010.md
 
-use crate::secret::{SecretError, Seed};
+use crate::secret::{SecretError, Seed, Seeds};
 use bip39::{Language, Mnemonic};
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha512;
@@ -15,6 +16,9 @@ use zeroize::Zeroizing;
 
 /// The path before the account: BIP-44's purpose, and our coin type.
 const PATH: [u32; 2] = [44, 0x73_6d_74];
+
+/// The same for private payments, with the purpose that Zcash's ZIP-32 has for them.
+const PRIVATE_PATH: [u32; 2] = [32, 0x73_6d_74];
 
 /// Marks a hardened index. SLIP-10 has no others for ed25519.
 const HARDENED: u32 = 1 << 31;
@@ -63,8 +67,16 @@ impl Phrase {
     /// The key of an account, at most [`ACCOUNT_MAX`]. Takes a few milliseconds.
     #[must_use]
     pub fn key(&self, account: u32) -> Seed {
+        self.seeds(account).public
+    }
+
+    /// That key, and the secret of the account's private payments.
+    #[must_use]
+    pub fn seeds(&self, account: u32) -> Seeds {
         let seed = Zeroizing::new(self.0.to_seed_normalized(""));
-        derive(seed.as_slice(), PATH.into_iter().chain([account])).key
+        let [public, private] =
+            [PATH, PRIVATE_PATH].map(|path| derive(seed.as_slice(), path.into_iter().chain([account])).key);
+        Seeds { public, private }
     }
 
     /// The phrase that encodes these bytes; `None` for a length that BIP-39 does not allow.
@@ -163,6 +175,14 @@ mod tests {
         let key = |account| hex::encode(Phrase::parse(ABOUT).unwrap().key(account).as_bytes());
         assert_eq!(key(0), "2676d8c2f52ebdcbc4df81a06662ce15809ce6fe68d6e3a11fd86dd462189ee9");
         assert_eq!(key(1), "215d3b02325e35fa445ee301446efc19c0abd0de2dbac1d3319e27aaea811276");
+    }
+
+    /// Computed in the same way. If this changes, phrases no longer recover their private money.
+    #[test]
+    fn private_path_is_pinned() {
+        let secret = |account| hex::encode(Phrase::parse(ABOUT).unwrap().seeds(account).private.as_bytes());
+        assert_eq!(secret(0), "ff8583e888eeed5c7a3675722347402c423961e0d3c44ea70a920e439d2f164e");
+        assert_eq!(secret(1), "a6cccfeb9a818a7e61ba83a54e412d5b469328b296bccd8f89856f355fd94e7b");
     }
 
     #[test]

@@ -70,6 +70,15 @@ impl std::fmt::Debug for Seed {
     }
 }
 
+/// The two secrets that a recovery phrase gives an account. An application that gets the public one cannot touch private money.
+#[derive(Clone, Debug)]
+pub struct Seeds {
+    /// Signs public payments and calls.
+    pub public: Seed,
+    /// Finds and spends the account's notes in the shielded pool.
+    pub private: Seed,
+}
+
 /// Random bytes that are no secret, such as a nonce or a salt.
 ///
 /// # Errors

@@ -24,6 +24,13 @@ pub fn now() -> u64 {
     host::time()
 }
 
+/// The latest time at which this operation could have run before it expired, in milliseconds since 1970. In any other call it is [`now`].
+///
+/// A guest's call that checks `now()` can pass a gateway's trial and then fail at the object's cost. One that checks this cannot.
+pub fn deadline() -> u64 {
+    host::deadline()
+}
+
 /// The number of the operation in the order of its shard. Later operations have larger numbers, and no two have the same.
 pub fn ordinal() -> u64 {
     host::ordinal()

@@ -70,7 +70,7 @@ mod utf8;
 pub mod zk;
 
 pub use call::{Refusal, Result};
-pub use context::{caller, emit, fuel_left, now, object, ordinal, owner, program, seed};
+pub use context::{caller, deadline, emit, fuel_left, now, object, ordinal, owner, program, seed};
 pub use crypto::{ed25519_verify, p256_verify, sha256};
 pub use data::{Address, Bytes, Data, Malformed};
 pub use dispatch::Object;

@@ -20,6 +20,8 @@ _BATCH_PAYMENTS_MAX = 1024
 #: The kind of a network and the prefix of its addresses, by the purpose in its genesis file.
 _PURPOSES = [("value", "smt"), ("development", "smtdev"), ("value", "smt"), ("test", "smttest")]
 
+_POOL_BYTES = 32 + 576 + 32
+
 
 class Currency(NamedTuple):
     """How to show money: one `name` is `10 ** decimals` base units."""
@@ -29,7 +31,7 @@ class Currency(NamedTuple):
 
 
 def _read_currency(reader: Reader) -> Currency:
-    need(reader.number(1) == 2, "it has more bytes than it should")
+    reader.take(1)
     name, decimals = reader.take(reader.count(12)), reader.number(1)
     need(name.isalpha() and decimals <= 18, "its currency is invalid")
     return Currency(name.decode(), decimals)
@@ -77,7 +79,9 @@ class Network:
         self.is_closed = file.startswith(b"\1", reader.at)
         reader.take(int(self.is_closed))
         #: How to show money, or None if the genesis gives it no name. Amounts in this library are always base units.
-        self.currency = _read_currency(reader) if reader.at < len(file) else None
+        self.currency = _read_currency(reader) if file.startswith(b"\2", reader.at) else None
+        # Only the wallet needs what the genesis says about the shielded pool.
+        reader.take(1 + _POOL_BYTES if file.startswith(b"\3", reader.at) else 0)
         reader.end()
 
     def __repr__(self) -> str:

@@ -104,9 +104,12 @@ export class Network {
     const nextTag = () => (reader.isAtEnd ? undefined : reader.number(1));
     const first = nextTag();
     this.isClosed = first === 1;
-    const tag = this.isClosed ? nextTag() : first;
-    need(tag === undefined || tag === 2, "it has more than it should");
-    if (tag === 2) this.currency = readCurrency(reader);
+    const second = this.isClosed ? nextTag() : first;
+    if (second === 2) this.currency = readCurrency(reader);
+    const third = second === 2 ? nextTag() : second;
+    need(third === undefined || third === 3, "it has more than it should");
+    // Only the wallet needs the program and the keys of the shielded pool.
+    if (third === 3) reader.take(32 + 576 + 32);
     reader.end();
 
     const supply = balances.reduce((sum, balance) => sum + balance, 0n);

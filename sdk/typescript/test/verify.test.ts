@@ -157,6 +157,16 @@ test("the account proofs and seq proofs of the worked example hold, and none wit
   for (const proof of flips(bytes("seq proof of seq 0"), 5)) assert.throws(() => provenConsumer(proof, later, payer, 0n), { kind: "bad_proof" });
 });
 
+test("a genesis file may end with a pool, after its currency", () => {
+  const reply = genesisOf();
+  const ending = (hex: string) => verifyGenesis({ ...reply, file: reply.file + hex });
+  const [named, pool] = ["0202000000417506", `03${"ab".repeat(32 + 576 + 32)}`];
+  assert.deepEqual([pool, named + pool].map((hex) => ending(hex).currency), [undefined, { name: "Au", decimals: 6 }]);
+  for (const hex of ["03", pool.slice(0, -2), `${pool}00`, pool + named, pool + pool, `04${pool.slice(2)}`]) {
+    assert.throws(() => ending(hex), { kind: "wrong_network" }, hex);
+  }
+});
+
 test("a genesis file may end with a currency, in one form", () => {
   const reply = genesisOf();
   const ending = (hex: string) => verifyGenesis({ ...reply, file: reply.file + hex });

@@ -4,7 +4,7 @@ use crate::keys::{PrivateAddress, ViewingKey};
 use crate::note::{Attachment, Note};
 use smt_pool_program::{Action, Deposit, Element, Entry, Spend};
 use smt_types::crypto::Field;
-use smt_types::{Address, Amount};
+use smt_types::{Address, Amount, Seq};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -61,6 +61,10 @@ pub enum EventKind {
     Withdrawn {
         /// Who has got it.
         payee: Address,
+        /// The number of the pool's payment, from which its id follows.
+        number: Seq,
+        /// That payment's memo.
+        memo: String,
     },
     /// The account has paid only itself.
     Merged,
@@ -93,7 +97,7 @@ impl Account {
             let mut fees = Amount(entry.fees);
             let found = match &entry.action {
                 Action::Deposit(deposit, amount) => Vec::from_iter(scanner.deposit(deposit, Amount(*amount))),
-                Action::Spend(spend) => scanner.spend(spend, fees),
+                Action::Spend(spend) => scanner.spend(spend, entry),
             };
             for (kind, amount) in found {
                 let is_payer = !matches!(kind, EventKind::Received { .. });
@@ -133,14 +137,14 @@ impl Scanner<'_> {
         })
     }
 
-    fn spend(&mut self, spend: &Spend, fees: Amount) -> Vec<(EventKind, Amount)> {
+    fn spend(&mut self, spend: &Spend, entry: &Entry) -> Vec<(EventKind, Amount)> {
         let spent = sum(spend.nullifiers.iter().filter_map(|mark| self.unspent.remove(mark)).map(|note| note.amount));
         let mut own = Vec::new();
         for (output, position) in spend.outputs.iter().flatten().zip(self.position..) {
             own.extend(Note::decrypt(output, self.key).inspect(|(note, _)| self.keep(note, position)));
         }
         if spent != Amount::ZERO {
-            return outgoing(spend, spent, fees, &own);
+            return outgoing(spend, spent, entry, &own);
         }
         let received = |(note, attachment): &(Note, Attachment)| {
             let memo = String::from_utf8_lossy(attachment).trim_end_matches('\0').to_owned();
@@ -158,13 +162,15 @@ impl Scanner<'_> {
 }
 
 /// Where the money of the account's spent notes has gone. `own`: the new notes that stay in the account.
-fn outgoing(spend: &Spend, spent: Amount, fees: Amount, own: &[(Note, Attachment)]) -> Vec<(EventKind, Amount)> {
+fn outgoing(spend: &Spend, spent: Amount, entry: &Entry, own: &[(Note, Attachment)]) -> Vec<(EventKind, Amount)> {
     let mut events = Vec::new();
-    if let Some(withdrawal) = &spend.withdrawal {
-        events.push((EventKind::Withdrawn { payee: Address(withdrawal.payee.0) }, Amount(withdrawal.amount)));
+    if let Some((withdrawal, number)) = spend.withdrawal.as_ref().zip(entry.payment) {
+        let (payee, memo) = (Address(withdrawal.payee.0), withdrawal.memo.clone());
+        let kind = EventKind::Withdrawn { payee, number: Seq(number), memo };
+        events.push((kind, Amount(withdrawal.amount)));
     }
     let kept = sum(own.iter().map(|(note, _)| note.amount));
-    let known = sum(events.iter().map(|(_, withdrawn)| *withdrawn).chain([kept, fees]));
+    let known = sum(events.iter().map(|(_, withdrawn)| *withdrawn).chain([kept, Amount(entry.fees)]));
     if let Some(sent) = spent.checked_sub(known).filter(|sent| *sent != Amount::ZERO) {
         let payee = own.last().and_then(|(change, attachment)| {
             let ([paid, _], payee) = (spend.outputs.as_ref()?, PrivateAddress::from_bytes(attachment)?);

@@ -14,6 +14,9 @@ use smt_types::payment::MAX_MEMO_BYTES;
 use smt_types::{Address, Amount};
 use smt_zk::Inputs;
 
+/// A transfer expires when so many more minutes have begun.
+const LIFETIME_MIN: u64 = 3;
+
 /// What a user wants.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Order {
@@ -64,7 +67,7 @@ pub struct Draft {
 #[non_exhaustive]
 pub enum DraftError {
     /// The notes do not cover it.
-    #[error("this takes {need} with its fees, but the private notes cover only {have}")]
+    #[error("this takes {need} with its fees, but the private notes cover only {have} after the fees of merging them")]
     Insufficient {
         /// What the notes are worth, less the cost of merging them.
         have: Amount,
@@ -96,7 +99,8 @@ struct Plan {
 }
 
 impl Draft {
-    /// The next transfer for an order. `account` is what [`Log::scan`] finds for this key. Cost: builds the log's tree.
+    /// The next transfer for an order. `account` is what [`Log::scan`] finds for this key. The transfer expires two to three minutes
+    /// after `time_ms`. Cost: builds the log's tree.
     ///
     /// # Errors
     /// [`DraftError`].
@@ -106,6 +110,7 @@ impl Draft {
         key: &SpendingKey,
         account: &Account,
         order: &Order,
+        time_ms: u64,
     ) -> Result<Draft, DraftError> {
         order.check()?;
         let viewing = key.viewing_key();
@@ -116,7 +121,9 @@ impl Draft {
 
         let (tree, anchor) = log.tree();
         let nullifiers = spent.map(|note| *note.nullifier.as_bytes());
-        let spend = Spend { anchor, nullifiers, outputs, withdrawal: plan.withdrawal.clone() };
+        let expires_min = u32::try_from((time_ms / 60_000).saturating_add(LIFETIME_MIN)).unwrap_or(u32::MAX);
+        let withdrawal = plan.withdrawal.clone();
+        let spend = Spend { anchor, expires_min, doublings: pool.doublings, nullifiers, outputs, withdrawal };
         let binding = spend.binding(&pool.terms, &smt_object::Address(pool.address.0));
         let paths = tree.paths(spent.map(|note| note.position));
         let number = |amount: Amount| Field::from_u64(amount.0);

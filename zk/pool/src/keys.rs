@@ -14,6 +14,7 @@ use bech32::primitives::decode::CheckedHrpstring;
 use curve25519_dalek::MontgomeryPoint;
 use curve25519_dalek::traits::IsIdentity as _;
 use smt_pool_program::{Deposit, SALT_BYTES};
+use smt_types::Address;
 use smt_types::address::Hrp;
 use smt_types::crypto::{Field, poseidon};
 use zeroize::Zeroizing;
@@ -57,7 +58,7 @@ pub enum KeyError {
 }
 
 impl SpendingKey {
-    /// Derives the key. It reveals nothing about the seed, which may therefore also be that of a public account.
+    /// Derives the key. The seed must not be that of a public account, or every application that signs for it could spend the notes.
     #[must_use]
     pub fn from_seed(seed: &[u8; 32]) -> SpendingKey {
         SpendingKey(Zeroizing::new(*seed))
@@ -87,14 +88,17 @@ impl ViewingKey {
         self.address
     }
 
-    /// The memo with which a payment to a pool becomes a note of this account. Deposits with equal nonces are safe, but can be linked.
+    /// The memo with which a payment of `payer` to a pool becomes a note of this account. Nobody else can use it. Deposits with equal nonces
+    /// are safe, but can be linked. `doublings` is that of the [`Pool`](crate::Pool).
     #[must_use]
-    pub fn deposit_memo(&self, nonce: &[u8; 32]) -> String {
+    pub fn deposit_memo(&self, payer: &Address, nonce: &[u8; 32], doublings: u8) -> String {
         let mut salt = [0; SALT_BYTES];
         let mut hasher = blake3::Hasher::new_derive_key("smt 2026-12-28 pool deposit salt");
         hasher.update(self.element.as_bytes()).update(nonce).finalize_xof().fill(&mut salt);
-        let hidden_owner = poseidon(&[self.address.owner, self.deposit_blinding(&salt)]);
-        Deposit { hidden_owner: *hidden_owner.as_bytes(), salt }.to_memo()
+        let blank = Deposit { hidden_owner: [0; 32], salt, doublings };
+        let recorded = blank.clone().paid_by(&smt_object::Address(payer.0));
+        let hidden_owner = poseidon(&[self.address.owner, self.deposit_blinding(&recorded.salt)]);
+        Deposit { hidden_owner: *hidden_owner.as_bytes(), ..blank }.to_memo()
     }
 
     pub(crate) fn deposit_blinding(&self, salt: &[u8; SALT_BYTES]) -> Field {
@@ -193,7 +197,10 @@ mod tests {
             key().address().to_bech32(Hrp::Main),
             "smtz1pg9fryu5tau8dcnqp6q27gss0wj237uq25uq65xcan7cyhrl5324y77vpt932phc9plguguaqgwcenswx0n0ht0suhzpysfv5t75qusjwxk9r"
         );
-        assert_eq!(key().deposit_memo(&[2; 32]), "noteGDfpfBW1RIYLwVEao3PBItysPH0IZTMfzlys2SfTOIVW5upmDXZLFDdsIkwA");
+        assert_eq!(
+            key().deposit_memo(&Address([3; 32]), &[2; 32], 1),
+            "noteHi12FKFm30-6yYkAEhi9nd7dUlYaOKTpP8qkKyItvwVW5upmDXZLFDdsIkwB"
+        );
     }
 
     #[test]

@@ -9,11 +9,13 @@
 //! | `log` | the pool's [`Log`], checked against a proven [`Head`] |
 //! | `draft` | from an [`Order`] to the inputs of the circuit |
 //! | `prover` | the circuit, its keys, and proofs |
+//! | `key_file` | the proving key, as a genesis names it and as the pool stores it |
 //! | [`insecure`] | forged proofs under the development key, for tests and benchmarks |
 
 mod account;
 mod draft;
 pub mod insecure;
+mod key_file;
 mod keys;
 mod log;
 mod note;
@@ -23,12 +25,13 @@ mod tree;
 
 pub use account::{Account, Event, EventKind, OwnedNote};
 pub use draft::{Draft, DraftError, Order};
+pub use key_file::{KEY_FILE_BYTES_MAX, KeyFile, name_pool, terms};
 pub use keys::{KeyError, PrivateAddress, SpendingKey, ViewingKey};
 pub use log::{Log, LogError, Status};
 pub use pool::{
-    ENTRIES, FIRST_GAS, GUESTS_RATE, HEAD_KEY, PROGRAM, Pool, TERMS_KEY, TRANSFER, TRANSFER_FUEL, entries_arguments,
-    program_hash, storage_fee,
+    ADD_KEY_PART, ENTRIES, FIRST_GAS, GUESTS_RATE, HEAD, HEAD_KEY, KEY_PART, PROGRAM, Pool, TRANSFER, TRANSFER_FUEL,
+    first_units, program_hash,
 };
-pub use prover::{CIRCUIT, Prover, ProverError, VerifyingKey, constraints, terms};
+pub use prover::{CIRCUIT, Prover, ProverError, VerifyingKey, constraints};
 pub use smt_object::Data;
-pub use smt_pool_program::{Action, Entry, Head, Spend, Terms, Transfer};
+pub use smt_pool_program::{Action, Deposit, Entry, Head, KEY_PART_BYTES, Spend, Terms, Transfer};

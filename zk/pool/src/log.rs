@@ -5,8 +5,8 @@ use crate::keys::ViewingKey;
 use crate::note::leaf;
 use crate::tree::Tree;
 use smt_pool_program::{Action, Entry, Head, Transfer};
-use smt_types::Amount;
 use smt_types::crypto::Field;
+use smt_types::{Amount, Seq};
 
 /// All entries up to a head. It is as trustworthy as that head.
 #[derive(Clone, Debug)]
@@ -32,12 +32,14 @@ pub enum LogError {
 /// What has become of a transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
-    /// It has run.
-    Done,
+    /// It has run. A withdrawal has the number of the pool's payment.
+    Done(Option<Seq>),
     /// It has not run, but still can, even if it has been refused.
     Open,
     /// Another transfer has spent one of its notes, so it never will.
     Superseded,
+    /// Its time has passed, so it never will.
+    Expired,
 }
 
 impl Log {
@@ -61,17 +63,21 @@ impl Log {
         &self.0
     }
 
-    /// What has become of a transfer.
+    /// What has become of a transfer. The shard's log must have reached `time_ms` in the state of this log's head, or before.
     #[must_use]
-    pub fn status(&self, Transfer { spend, .. }: &Transfer) -> Status {
+    pub fn status(&self, Transfer { spend, .. }: &Transfer, time_ms: u64) -> Status {
         let decides = |entry: &Entry| match &entry.action {
-            Action::Spend(other) if **other == *spend => Some(Status::Done),
+            Action::Spend(other) if **other == *spend => Some(Status::Done(entry.payment.map(Seq))),
             Action::Spend(other) => {
                 other.nullifiers.iter().any(|mark| spend.nullifiers.contains(mark)).then_some(Status::Superseded)
             }
             Action::Deposit(..) => None,
         };
-        self.0.iter().find_map(decides).unwrap_or(Status::Open)
+        self.0.iter().find_map(decides).unwrap_or(if time_ms < spend.expires_ms() {
+            Status::Open
+        } else {
+            Status::Expired
+        })
     }
 
     /// An account's notes and history. Cost: two X25519 multiplications for each transfer in the pool.

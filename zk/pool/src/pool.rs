@@ -1,19 +1,19 @@
 //! The pool's program, as a client calls and reads it.
 
-use smt_object::Data as _;
-use smt_pool_program::{GROUPS_PER_PURCHASE, Terms, gas_fee};
+use smt_pool_program::{FIRST_BYTES, STORED_PART_BYTES, Terms, gas_fee};
+use smt_types::limits::UNIT_BYTES;
 use smt_types::{Address, Amount, Digest, Domain, hash};
 
 /// The module, as `scripts/generate pool --write` has compiled it.
 pub const PROGRAM: &[u8] = include_bytes!("../built/pool.wasm");
 
-/// The key of the [`Terms`] in the object's state.
-pub const TERMS_KEY: &[u8] = b"terms\0";
-
-/// The key of the [`Head`](crate::Head).
+/// The key of the [`Head`](crate::Head) in the object's state.
 pub const HEAD_KEY: &[u8] = b"head\0";
 
-/// The getter that returns a page of the log.
+/// The getter that returns that head.
+pub const HEAD: u32 = 2;
+
+/// The getter that returns a page of the log, from the entry with a given index on.
 pub const ENTRIES: u32 = 3;
 
 /// The mutator that takes a [`Transfer`](crate::Transfer).
@@ -22,14 +22,22 @@ pub const TRANSFER: u32 = 5;
 /// Enough fuel for it.
 pub const TRANSFER_FUEL: u64 = 10_000_000;
 
-/// The gas that a new pool gets. Guests can use half of it, which lasts for 300 transfers while its first purchases are under way.
-pub const FIRST_GAS: u64 = 2_000_000_000;
+/// The mutator that takes a part of the [`KeyFile`](crate::KeyFile), and the hash of the later parts.
+pub const ADD_KEY_PART: u32 = 8;
 
-/// The gas a second that a new pool spends on its callers, who are all guests. That is about what a public shard's default budget allows.
-pub const GUESTS_RATE: u64 = 100_000_000;
+/// The getter that returns the part with a given number.
+pub const KEY_PART: u32 = 9;
 
-/// How many transfers fit into a unit of storage.
-const TRANSFERS_PER_UNIT: u64 = 12;
+/// The gas that a new pool gets. Guests can use half of it. That pays for storing the proving key, and for the transfers that come before
+/// the pool's first purchase has arrived.
+pub const FIRST_GAS: u64 = 3_000_000_000;
+
+/// The gas a second that a pool spends on its callers, who are all guests. Nobody can raise it later, so it is ten times a public shard's
+/// default budget.
+pub const GUESTS_RATE: u64 = 1_000_000_000;
+
+/// The units that a new pool has for entries. They last while its purchases are under way.
+const SPARE_UNITS: u64 = 16;
 
 /// A pool on a network.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,9 +48,17 @@ pub struct Pool {
     pub terms: Terms,
     /// The network's fee for a payment.
     pub fee: Amount,
+    /// New entries pay for storage at a price that has doubled so often.
+    pub doublings: u8,
 }
 
 impl Pool {
+    /// What each deposit, and each transfer that makes notes, pays for the pool's storage.
+    #[must_use]
+    pub fn storage_fee(&self) -> Amount {
+        Amount(self.terms.storage_fee(self.doublings, self.fee.0))
+    }
+
     /// What each transfer and each exit pays for the pool's gas.
     #[must_use]
     pub fn gas_fee(&self) -> Amount {
@@ -52,13 +68,13 @@ impl Pool {
     /// What a transfer that makes notes pays for storage and gas. A withdrawal also pays the network's fee.
     #[must_use]
     pub fn transfer_fee(&self) -> Amount {
-        Amount(self.terms.storage_fee.saturating_add(self.gas_fee().0))
+        Amount(self.storage_fee().0.saturating_add(self.gas_fee().0))
     }
 
     /// A smaller deposit goes back to its payer.
     #[must_use]
     pub fn least_deposit(&self) -> Amount {
-        Amount(self.terms.least_deposit(self.fee.0))
+        Amount(self.terms.least_deposit(self.doublings, self.fee.0))
     }
 }
 
@@ -68,15 +84,9 @@ pub fn program_hash() -> Digest {
     hash::hash(Domain::Program, PROGRAM)
 }
 
-/// The arguments of [`ENTRIES`].
+/// The units of storage that a new pool needs, if its proving key has so many parts.
 #[must_use]
-pub fn entries_arguments(from: u32) -> Vec<u8> {
-    (from,).to_bytes()
-}
-
-/// A storage fee with which a pool pays for its growth until the price of a unit has more than doubled. `fee` is the network's.
-#[must_use]
-pub fn storage_fee(unit_price: Amount, fee: Amount) -> Amount {
-    let rows = unit_price.0.div_ceil(TRANSFERS_PER_UNIT / 2);
-    Amount(rows.saturating_add(fee.0.div_ceil(GROUPS_PER_PURCHASE.into())))
+pub fn first_units(key_parts: usize) -> u32 {
+    let bytes = STORED_PART_BYTES.saturating_mul(key_parts as u64).saturating_add(FIRST_BYTES);
+    u32::try_from(bytes.div_ceil(UNIT_BYTES).saturating_add(SPARE_UNITS)).unwrap_or(u32::MAX)
 }

@@ -5,9 +5,9 @@ use ark_bn254::Bn254;
 use ark_groth16::{Proof, ProvingKey};
 use ark_serialize::CanonicalDeserialize as _;
 use smt_object::zk::groth16::{Key, g1_bytes, g2_bytes};
-use smt_pool_program::{DEPTH, Terms, Transfer};
+use smt_pool_program::{DEPTH, Transfer};
+use smt_types::NetworkKind;
 use smt_types::crypto::Field;
-use smt_types::{Amount, Digest};
 use smt_verify::KeyError;
 use smt_zk::{Inputs, R1cs, artefacts, ceremony, compressed, recursion, solo};
 use std::path::{Path, PathBuf};
@@ -35,11 +35,14 @@ impl Eq for VerifyingKey {}
 #[non_exhaustive]
 pub enum ProverError {
     /// The file of a proving key cannot be used.
-    #[error("{} is missing, damaged, or no proving key; get it from the pool's founder", .0.display())]
+    #[error("{} is missing, damaged, or no proving key", .0.display())]
     KeyFile(PathBuf),
     /// A verifying key is malformed, or lets anybody forge proofs.
     #[error("the pool's verifying key is refused: {0}")]
     Key(#[from] KeyError),
+    /// A key that too few people have made for this kind of network.
+    #[error("the pool's key is {0}, so this kind of network refuses it")]
+    WeakKey(&'static str),
     /// A new key could not be made or written.
     #[error("cannot make a key")]
     Setup(#[source] Box<dyn std::error::Error + Send + Sync>),
@@ -135,7 +138,7 @@ impl VerifyingKey {
         VerifyingKey::new(points.expect("a test reads the built-in key"))
     }
 
-    /// Reads the key of a pool's [`Terms`].
+    /// Reads the key of a pool's [`Terms`](crate::Terms).
     ///
     /// # Errors
     /// [`ProverError::Key`].
@@ -164,12 +167,29 @@ impl VerifyingKey {
     pub fn is_solo(&self) -> bool {
         solo::is_marked(&self.points)
     }
-}
 
-/// The terms of a new pool. `network` is the genesis hash.
-#[must_use]
-pub fn terms(network: &Digest, key: &VerifyingKey, storage_fee: Amount) -> Terms {
-    Terms { network: network.0, key: key.bytes.clone(), storage_fee: storage_fee.0 }
+    /// Who could empty a pool with this key, in words that continue "the key is".
+    #[must_use]
+    pub fn trust(&self) -> &'static str {
+        match (self.is_insecure(), self.is_solo()) {
+            (true, _) => "the development key, with which anybody can empty the pool",
+            (_, true) => "made by one person, who could empty the pool",
+            _ => "as sound as its ceremony",
+        }
+    }
+
+    /// Refuses the development key outside development networks, and one person's key on a network of value.
+    ///
+    /// # Errors
+    /// [`ProverError::WeakKey`].
+    pub fn check_strength(&self, kind: NetworkKind) -> Result<(), ProverError> {
+        let is_weak = match kind {
+            NetworkKind::Development => false,
+            NetworkKind::Test => self.is_insecure(),
+            NetworkKind::Value => self.is_insecure() || self.is_solo(),
+        };
+        if is_weak { Err(ProverError::WeakKey(self.trust())) } else { Ok(()) }
+    }
 }
 
 /// The compiled circuit.

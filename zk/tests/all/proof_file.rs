@@ -20,7 +20,7 @@ use smt_types::{
     SnapshotHeader, Succession,
 };
 use smt_verify::{
-    Account, KeyError, LinkError, Path, PathError, Payment, ProofFile, Refused, Turnover, Verified, audit,
+    Account, KeyError, LinkError, MaxGap, Path, PathError, Payment, ProofFile, Refused, Turnover, Verified, audit,
 };
 use smt_zk::Origin;
 use std::sync::Arc;
@@ -47,11 +47,11 @@ fn place(network: &Network) -> light::Place {
     light::Place::among(&network.headers(), network.shards[0].header.shard).unwrap()
 }
 
-/// Checks files for the network's genesis hash, under its keys.
+/// Checks files for the network's genesis hash, under its keys. It allows any gap, because the tests leave shards at genesis.
 fn reader(network: &Network) -> impl Fn(&[u8]) -> Result<Verified, Refused> + use<> {
     let key = smt_verify::VerifyingKey::read(&network.trapdoor(TOP).bytes()).unwrap();
     let (keys, genesis) = (network.keys.hash(), network.origin.hash());
-    move |file| smt_verify::verify_under(&key, keys.as_bytes(), file, genesis.as_bytes())
+    move |file| smt_verify::verify_under_within(&key, keys.as_bytes(), file, genesis.as_bytes(), MaxGap::ANY)
 }
 
 #[test]
@@ -154,6 +154,54 @@ fn an_account_is_shown_at_every_height_with_only_one_padding_and_one_key() {
         let proof = bytes(&other_key.prove(file.claim().unwrap(), 1)).try_into().unwrap();
         assert_eq!(check(&ProofFile { proof, ..file }.to_bytes()), Err(Refused::Proof));
     }
+}
+
+#[test]
+fn a_path_is_refused_if_its_header_is_much_newer_than_the_oldest() {
+    const SECOND: u64 = 1_000_000;
+    let mut network = Network::new(0, 3, 1000);
+    network.cut(0, &[], &[]);
+    let (alone, [step, join]) = (network.proof().claim, [1, 2].map(Trapdoor::new));
+    let time_us = network.shards[0].header.dense.time_us;
+    for (level, usual_us) in [(1, 60 * SECOND), (2, 60 * SECOND), (3, 1800 * SECOND), (9, 1800 * SECOND)] {
+        let tiling = Tiling::new(level, 3).unwrap();
+        let join_key = tiling.has_joins().then(|| join.bytes());
+        network.keys = smt_zk::Keys::new(tiling, &step.bytes(), join_key.as_deref()).unwrap();
+        network.origin = Origin { tiling, keys: network.keys.hash(), ..network.origin.clone() };
+        let (root, path) = among_others(&network, level);
+        let file = |oldest_us: u64| {
+            let proof = network.forge(TOP, Claim { root, oldest_us, ..alone.clone() });
+            [network.origin.proof_file(&proof).unwrap(), path.clone()].concat()
+        };
+        let key = smt_verify::VerifyingKey::read(&network.trapdoor(TOP).bytes()).unwrap();
+        let (keys, genesis) = (network.keys.hash(), network.origin.hash());
+        let within = |oldest_us: u64, max_gap: MaxGap| {
+            smt_verify::verify_under_within(&key, keys.as_bytes(), &file(oldest_us), genesis.as_bytes(), max_gap)
+                .map(|verified| (verified.time_us, verified.state.oldest_us))
+        };
+        for (max_gap, max_us) in [
+            (MaxGap::DEFAULT, usual_us),
+            (MaxGap::Usual { epoch_ms: 1000 }, usual_us),
+            (MaxGap::Usual { epoch_ms: 200_000 }, 2000 * SECOND),
+            (MaxGap::Micros(SECOND), SECOND),
+        ] {
+            let (allowed, oldest_us) = (time_us - max_us, time_us - max_us - 1);
+            assert_eq!(within(allowed, max_gap), Ok((time_us, allowed)));
+            assert_eq!(within(oldest_us, max_gap), Err(Refused::Gap { time_us, oldest_us, max_us }));
+        }
+        // Another shard is still at genesis.
+        assert_eq!(network.verify(&file(0)), Err(Refused::Gap { time_us, oldest_us: 0, max_us: usual_us }));
+        assert_eq!(within(0, MaxGap::ANY), Ok((time_us, 0)));
+    }
+}
+
+#[test]
+fn a_file_has_no_gap_without_a_path_or_with_a_path_at_genesis() {
+    let mut network = Network::new(1, 3, 1000);
+    network.cut(1, &[], &[]);
+    let file = network.origin.proof_file(&network.proof()).unwrap();
+    assert_eq!(network.verify(&file).unwrap().time_us, 0);
+    assert_eq!(network.verify(&[file, account_path(&network)].concat()).unwrap().time_us, 0);
 }
 
 #[test]
@@ -298,6 +346,19 @@ fn a_link_is_refused_if_money_from_another_shard_is_missing() {
         follow(network, &linked_path(network, &succession, 1)).unwrap()
     });
     assert_eq!((kept.follows(&earlier), lost.follows(&earlier)), (Ok(()), Err(LinkError::History(1))));
+}
+
+#[test]
+fn a_link_is_refused_if_the_sum_of_money_sent_has_fallen() {
+    let (mut network, succession) = with_succession(3);
+    network.cut(0, &[(1, 900)], &[]);
+    let earlier = follow(&network, &account_path(&network)).unwrap();
+    network.cut(0, &[], &[]);
+    let later = |network: &Network| follow(network, &linked_path(network, &succession, 1)).unwrap();
+    assert_eq!(later(&network).follows(&earlier), Ok(()));
+    // The committee keeps the true history, but declares that it has sent nothing.
+    network.shards[0].header.levels.clone_from(&network.genesis[0].levels);
+    assert_eq!(later(&network).follows(&earlier), Err(LinkError::Debits(1)));
 }
 
 #[test]

@@ -36,7 +36,7 @@ pub struct Header {
     pub time_us: u64,
     pub(crate) state: [u8; 32],
     pub(crate) supply: u64,
-    sent: Flows,
+    pub(crate) sent: Flows,
     pub(crate) received: Flows,
     /// The committee that signs this header.
     pub(crate) committee: Fr,

@@ -9,13 +9,15 @@
 //! **Development networks** are proven under built-in keys, see [`verify_development`]. Anybody can run their set-up again and prove anything, so
 //! these proofs protect nobody.
 //!
-//! What a proof shows: this state follows from genesis by headers that quorums of their committees have signed, step by
-//! step, and no money was made. Genesis names the first committees, and each header names the next one. Balances add up to a
-//! shard's supply on the way to each account shown, so accounts shown never have more together than there is. What it does
-//! not show:
+//! The global proof shows that each shard's committee has signed its state, and that the totals which they declare add up. It proves no
+//! single payment or call. Genesis names the first committees, and each header names the next one. Balances add up to a
+//! shard's supply on the way to each account shown, so accounts shown under one proof never have more together than there is.
+//!
+//! A file with a path has **two dates**: that of its shard's header, and that of the proof's oldest header. The totals are only as recent as
+//! the second, so a file is refused if its dates are further apart than a [`MaxGap`]. What a file does not show:
 //!
 //! - that the state is recent, or the only one. Anybody can start a proof from any earlier proof, and keep the old header of any shard. So a
-//!   higher sum of epochs means nothing, and a file is only as recent as [`Verified::time_us`] says. A committee that signs two histories (among
+//!   higher sum of epochs means nothing, and a file is only as recent as its dates say. A committee that signs two histories (among
 //!   three, one replica that signs both is enough) can have both proven. A reader who keeps files detects that with a [link].
 //! - that payers signed their payments, which is what the committees vouch for, and what a payment's path shows of that one.
 //!
@@ -35,6 +37,7 @@ extern crate alloc;
 pub mod account;
 mod audit;
 mod circuits;
+mod gap;
 mod groth16;
 pub mod header;
 pub mod link;
@@ -51,6 +54,7 @@ mod state;
 pub use account::Account;
 pub use audit::{AuditError, Turnover, audit};
 pub use circuits::{CIRCUITS, Circuit, JOIN, step_circuit, top_circuit};
+pub use gap::MaxGap;
 pub use groth16::{KEY_BYTES, KeyError, PROOF_BYTES, VerifyingKey};
 pub use header::Header;
 pub use link::LinkError;
@@ -73,7 +77,7 @@ pub struct Verified {
     /// The network's state.
     pub state: State,
     /// The date of the file, microseconds since the Unix epoch; 0 for genesis. It is the time of the header in the path, or else of the oldest
-    /// header.
+    /// header. The sums of money are only as recent as [`State::oldest_us`], so report both.
     pub time_us: u64,
     /// The file's path, if it has one.
     pub path: Option<Path>,
@@ -101,6 +105,16 @@ pub enum Refused {
     /// The path.
     #[error(transparent)]
     Path(#[from] PathError),
+    /// The file is valid, but its dates are further apart than the [`MaxGap`]. A shard that has stopped causes this too.
+    #[error("its shard's header is of {time_us} µs since 1970, but the proof's oldest header of {oldest_us} µs")]
+    Gap {
+        /// The time of the header in the path.
+        time_us: u64,
+        /// The time of the proof's oldest header; 0 for genesis.
+        oldest_us: u64,
+        /// The largest gap that was allowed.
+        max_us: u64,
+    },
 }
 
 /// Checks a file for the development network with this genesis hash, under the built-in key that it names. **Anybody can forge such a file.**
@@ -109,14 +123,22 @@ pub enum Refused {
 /// # Errors
 /// [`Refused`].
 pub fn verify_development(file: &[u8], genesis: &[u8; 32]) -> Result<Verified, Refused> {
+    verify_development_within(file, genesis, MaxGap::DEFAULT)
+}
+
+/// As [`verify_development`], with another limit on the gap between the file's dates.
+///
+/// # Errors
+/// [`Refused`].
+pub fn verify_development_within(file: &[u8], genesis: &[u8; 32], max_gap: MaxGap) -> Result<Verified, Refused> {
     let state = ProofFile::read(&mut Rest(file))?.state;
     let circuit = top_circuit(&state.keys).ok_or(Refused::OtherKey)?;
     // Built-in keys are checked by a test.
     let key = VerifyingKey::read_built_in(circuit.key).map_err(|_| Refused::OtherKey)?;
-    verify_under(&key, &state.keys, file, genesis)
+    verify_under_within(&key, &state.keys, file, genesis, max_gap)
 }
 
-/// Checks a path, the part of a file behind its proof file, against the global root of a state that has been proven.
+/// Checks a path, the part of a file behind its proof file, against the global root of a state that has been proven. It compares no dates.
 ///
 /// # Errors
 /// [`PathError`].
@@ -132,6 +154,20 @@ pub fn verify_path(path: &[u8], global_root: &[u8; 32]) -> Result<Path, PathErro
 /// # Errors
 /// [`Refused`].
 pub fn verify_under(top: &VerifyingKey, keys: &[u8; 32], file: &[u8], genesis: &[u8; 32]) -> Result<Verified, Refused> {
+    verify_under_within(top, keys, file, genesis, MaxGap::DEFAULT)
+}
+
+/// As [`verify_under`], with another limit on the gap between the file's dates.
+///
+/// # Errors
+/// [`Refused`].
+pub fn verify_under_within(
+    top: &VerifyingKey,
+    keys: &[u8; 32],
+    file: &[u8],
+    genesis: &[u8; 32],
+    max_gap: MaxGap,
+) -> Result<Verified, Refused> {
     let (mut rest, mut poseidon) = (Rest(file), Poseidon::default());
     let file = ProofFile::read(&mut rest)?;
     let state = file.state;
@@ -149,5 +185,9 @@ pub fn verify_under(top: &VerifyingKey, keys: &[u8; 32], file: &[u8], genesis: &
     }
     let path = (!rest.0.is_empty()).then(|| path::verify(rest, &state.global_root, &mut poseidon)).transpose()?;
     let time_us = path.as_ref().map_or(state.oldest_us, |path| path.header.time_us);
+    let max_us = max_gap.micros(path.as_ref().map_or(0, |path| path.header.level));
+    if time_us.saturating_sub(state.oldest_us) > max_us {
+        return Err(Refused::Gap { time_us, oldest_us: state.oldest_us, max_us });
+    }
     Ok(Verified { state, time_us, path })
 }

@@ -4,7 +4,7 @@
 //! file has a link to it. A link shows two things:
 //!
 //! - The later history begins with the earlier one. So no payment or operation of the earlier state is missing. Payments from other shards
-//!   are in their payers' histories; here the headers show only that no sum of money received has fallen.
+//!   are in their payers' histories; here the headers show only that no sum of money sent or received has fallen.
 //! - The later committee descends from the earlier one by signed hand-overs. So keys that were replaced before the earlier state are useless,
 //!   even though they can sign headers that have a valid proof.
 //!
@@ -61,6 +61,9 @@ pub enum LinkError {
     /// Money that has arrived stays counted.
     #[error("it lacks money that the shard had received from others by epoch {0}: the shard has forked")]
     Credits(u64),
+    /// Money that has left stays counted.
+    #[error("it takes back money that the shard had sent to others by epoch {0}: the shard has forked")]
+    Debits(u64),
     /// The keys that signed the later state are not those that the earlier one has appointed.
     #[error("no hand-overs lead from the committee of the earlier file to the committee that signed this one")]
     Committee,

@@ -53,9 +53,12 @@ impl Path {
         if link.history != earlier.history {
             return Err(LinkError::History(old.epoch));
         }
-        // A header may claim less received money than its own history shows, so the totals are compared too.
+        // A header may claim less received or sent money than its own history shows, so the totals are compared too.
         if new.received.iter().flatten().zip(old.received.iter().flatten()).any(|(new, old)| new < old) {
             return Err(LinkError::Credits(old.epoch));
+        }
+        if new.sent.iter().flatten().zip(old.sent.iter().flatten()).any(|(new, old)| new < old) {
+            return Err(LinkError::Debits(old.epoch));
         }
         if link.next != old.next {
             return Err(LinkError::Committee);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { lightClient } from "./light.mjs";
+import { GapError, lightClient } from "./light.mjs";
 
 const [module, file] = process.argv.slice(2).map((file) => readFileSync(file));
 assert.deepEqual(WebAssembly.Module.imports(new WebAssembly.Module(module)), [], "the module needs nothing of its host");
@@ -12,7 +12,10 @@ const verifyDevelopment = (file, genesis) => verify(file, genesis, "development"
 // The tests' network: its genesis hash stands in the file after the version and the hash of the keys.
 const genesis = file.subarray(33, 65).toString("hex");
 const shown = verifyDevelopment(file, genesis);
-assert.deepEqual([shown.epochs, shown.time_us, shown.global_root.length], ["0", "0", 64]);
+assert.deepEqual([shown.epochs, shown.time_us, shown.oldest_us, shown.global_root.length], ["0", "0", "0", 64]);
+for (const maxGapMs of [0, 1.5, Infinity]) assert.deepEqual(verify(file, genesis, "development", { maxGapMs, epochMs: 1000 }), shown);
+for (const maxGapMs of [-1, NaN, "any"]) assert.throws(() => verify(file, genesis, "development", { maxGapMs }), /maxGapMs/);
+assert.match(new GapError({ time_us: "1000000", oldest_us: "0", max_us: "5" }).message, /from 1970-01-01T00:00:01.*from genesis/);
 assert.throws(() => verifyDevelopment(file, "11".repeat(32)), /another genesis/);
 assert.throws(() => verifyDevelopment(file.subarray(1), genesis), /malformed/);
 assert.throws(() => verifyDevelopment(Buffer.alloc((1 << 20) + 2 * 296 + 32 + 1), genesis), /too long/);

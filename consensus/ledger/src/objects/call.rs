@@ -55,6 +55,8 @@ pub struct Context {
     pub ordinal: u64,
     /// Time of its entry, microseconds since 1970. In a query, the time of the replica.
     pub time_us: u64,
+    /// When the operation expires, microseconds since 1970. 0 if no operation has made the call.
+    pub expires_us: u64,
     /// 32 bytes that differ for each call. The sequencer can choose among many: no lottery may rest on them. Zeros in a query.
     pub seed: Digest,
     /// The money that has come with the message or reply. The object's balance includes it.
@@ -65,6 +67,13 @@ pub struct Context {
     pub program: Digest,
     /// The registry of the shard.
     pub registry: Address,
+}
+
+impl Context {
+    /// The latest time at which the call could have run, microseconds since 1970. It is the same in a gateway's trial and in the log.
+    pub(super) fn deadline_us(&self) -> u64 {
+        self.expires_us.saturating_sub(1).max(self.time_us)
+    }
 }
 
 /// Ranges of keys, first and last, that a call has read.

@@ -38,7 +38,30 @@ fn family_of(creator: &Address, shard: ShardAddress) -> ShardAddress {
     trits.fold(shard, |word, trit| word.child(trit).unwrap_or(word))
 }
 
+/// The owner of founded objects. The hashed text is too short for a key, so nobody has this address.
+pub(super) fn no_owner() -> Address {
+    Address(hash::hash(Domain::Address, b"no owner").0)
+}
+
+/// The address that the registry of `shard` gives to the object that is founded with these terms.
+#[must_use]
+pub fn founded_address(shard: ShardAddress, program: &Digest, arguments: &[u8], guests: u64) -> Address {
+    let origin = hash::hash_of(Domain::Object, &(shard, program, arguments, guests));
+    address_in(family_of(&Address::default(), shard), origin.0)
+}
+
 impl Call {
+    /// In a call of the registry: records a sealed object without an owner, which pays for its own program.
+    pub(super) fn add_founded(&mut self, object: Address, program: Digest) -> Result<(), Failure> {
+        self.spend(Expense::Host, CREATE_FUEL, 0)?;
+        if self.read(&object_key(&object))?.is_some() {
+            return Err(refuse("exists", "somebody has founded this object already"));
+        }
+        let program_bytes = self.program_bytes(&program, None)?;
+        let instance = Instance { is_sealed: true, program_bytes, ..Instance::new(program, no_owner()) };
+        self.write(&object_key(&object), Some(&instance.to_bytes()))
+    }
+
     /// In a call of the registry: records a new object of the caller, in the family of `near` or else in the caller's.
     pub(super) fn add_object(
         &mut self,

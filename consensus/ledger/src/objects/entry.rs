@@ -154,7 +154,8 @@ impl LiveObjects {
         if done.tab.as_ref().is_some_and(|tab| tab.allowance == 0) {
             return None;
         }
-        let call = Call::new(Context { object, caller, behalf: caller, ..context }, &self.states, operation.fuel);
+        let context = Context { object, caller, behalf: caller, expires_us: operation.expires_us, ..context };
+        let call = Call::new(context, &self.states, operation.fuel);
         let mut called = self.paid_for(self.run_method(call, operation.method, &operation.arguments), done);
         called.changes.extend(lane);
         Some(called)

@@ -58,6 +58,7 @@ pub(super) fn functions(engine: &Engine) -> Result<Linker<Run>, Error> {
         .func_wrap("smt", "program", bytes32(|call| Ok(call.context.program.0)))?
         .func_wrap("smt", "registry", bytes32(|call| Ok(call.context.registry.0)))?
         .func_wrap("smt", "time", number(|call| call.moment().time_us / 1_000))?
+        .func_wrap("smt", "deadline", number(|call| call.moment().deadline_us() / 1_000))?
         .func_wrap("smt", "ordinal", number(|call| call.moment().ordinal))?
         .func_wrap("smt", "fuel", number(|call| call.fuel()))?
         .func_wrap("smt", "fee", number(|call| call.context.fee.0))?

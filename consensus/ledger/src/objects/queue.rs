@@ -37,6 +37,9 @@ use smt_types::log::Item;
 use smt_types::operation::Failure;
 use smt_types::{Address, Amount, Canonical, Epoch, Seq};
 
+/// The key of the log's time under the address of zeros. No later entry has an earlier time. The value is a `u64` of microseconds.
+pub const TIME_KEY: u8 = b'n';
+
 /// Most arrivals that one `Deliver` item moves, and most messages that it lets expire.
 const DELIVER_MAX: usize = 512;
 
@@ -362,7 +365,7 @@ pub(super) fn counters(states: &States, object: &Address) -> Counters {
 
 /// The time of the newest entry.
 pub(super) fn time_us(states: &States) -> u64 {
-    states.get(&ledger_key(b'n', &[])).and_then(decode).unwrap_or(0)
+    states.get(&ledger_key(TIME_KEY, &[])).and_then(decode).unwrap_or(0)
 }
 
 pub(super) fn budget(states: &States) -> Budget {
@@ -422,7 +425,7 @@ impl Queues<'_> {
     /// An entry with this stamp begins. Returns its time, which never goes back: a false stamp must not undo a deadline.
     pub(super) fn begin(&mut self, stamp_us: u64) -> u64 {
         let now = self.now().max(stamp_us);
-        self.put(ledger_key(b'n', &[]), &now);
+        self.put(ledger_key(TIME_KEY, &[]), &now);
         now
     }
 

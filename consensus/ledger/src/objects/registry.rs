@@ -6,17 +6,17 @@
 use super::bill::Expense;
 use super::built_in::{answer, read};
 use super::call::{Call, WRITE_FUEL};
-use super::creation::NO_ARGUMENTS;
+use super::creation::{NO_ARGUMENTS, founded_address};
 use super::description::{INIT, MethodKind, UPGRADE};
 use super::failure::{invalid_arguments, refuse, unknown_method, unknown_object};
 use super::instance::{Instance, Step, Upgrade};
-use super::price::{Goods, read_memo};
+use super::price::{Goods, price_of, read_memo};
 use super::program::Program;
 use super::programs::Programs;
 use super::queue::{Counters, Request, counters, counters_key, heads, scheduled_methods};
 use super::records::{PART_BYTES, PARTS_MAX, Published, key, object_key, part_key, program_key};
 use super::removal::check_no_pending;
-use super::size::{Storage, usage};
+use super::size::{Storage, quota_key, units_key, usage};
 use super::state::{Changes, decode, full_key};
 use ciborium::Value;
 use smt_types::gas::Rates;
@@ -92,11 +92,27 @@ impl Registry {
         answer(&())
     }
 
-    fn create(&self, call: &mut Call, program: Digest, arguments: &[u8], near: Option<Address>) -> Outcome {
-        let has_init = self.programs.get(&program).is_some_and(|module| module.description.init().is_some());
-        let object = call.add_object(self.shard, program, near)?;
+    /// Runs the `init` of an object that has just been recorded, and answers its address.
+    fn start(&self, call: &mut Call, object: Address, program: &Digest, arguments: &[u8]) -> Outcome {
+        let has_init = self.programs.get(program).is_some_and(|module| module.description.init().is_some());
         call.initialise(&self.storage, object, has_init, arguments)?;
         answer(&Value::Bytes(object.0.to_vec()))
+    }
+
+    fn found(&self, call: &mut Call, program: Digest, arguments: &[u8], guests: u64) -> Outcome {
+        call.pay(0, arguments.len())?;
+        let object = founded_address(self.shard, &program, arguments, guests);
+        call.add_founded(object, program)?;
+        if self.storage.prices.is_some() {
+            call.set_rates(&object, false, Rates { guests, ..Rates::default() })?;
+        }
+        self.start(call, object, &program, arguments)
+    }
+
+    fn storage_of(&self, call: &mut Call, holder: &Address) -> Outcome {
+        let (quota, in_use) = (call.tallied(&quota_key(holder))?, call.tallied(&units_key())?);
+        let price = self.storage.prices.and_then(|prices| price_of(&prices, in_use, 1));
+        answer(&(self.storage.capacity(holder, quota), price.unwrap_or_default().0))
     }
 
     /// An object that somebody has created.
@@ -293,16 +309,18 @@ impl Program for Registry {
             return self.fund(call, payment);
         }
         // A nested call could change a program in the middle of its own call.
-        if !call.chain.is_empty() && method != RegistryMethod::Create as u32 {
+        if !call.chain.is_empty() && ![RegistryMethod::Create as u32, RegistryMethod::Storage as u32].contains(&method)
+        {
             return Err(refuse(
                 "not_allowed",
-                "a program can call only `create` of the registry. Send a message for the others",
+                "a program can call only `create` and `storage` of the registry. Send a message for the others",
             ));
         }
         let caller = call.context.caller;
-        let for_keys = [RegistryMethod::Upload, RegistryMethod::Publish, RegistryMethod::RemoveProgram];
+        let for_keys =
+            [RegistryMethod::Upload, RegistryMethod::Publish, RegistryMethod::RemoveProgram, RegistryMethod::Found];
         if caller.is_object() && for_keys.iter().any(|for_keys| *for_keys as u32 == method) {
-            return Err(refuse("not_allowed", "only keys publish and remove programs"));
+            return Err(refuse("not_allowed", "only keys publish and remove programs, and found objects"));
         }
         // An object of another shard has no record and no quota here.
         if !self.shard.contains(&caller) && caller.is_object() {
@@ -330,7 +348,9 @@ impl Program for Registry {
                 let (program, arguments, near): (Value, Value, Option<Value>) =
                     two.or_else(|_| read(arguments, 3, usage))?;
                 let arguments = arguments.into_bytes().map_err(|_| invalid_arguments(usage))?;
-                self.create(call, Digest(hash(program)?), &arguments, near.map(hash).transpose()?.map(Address))
+                let program = Digest(hash(program)?);
+                let object = call.add_object(self.shard, program, near.map(hash).transpose()?.map(Address))?;
+                self.start(call, object, &program, &arguments)
             }
             4 => {
                 let usage = "upgrade takes [object, program]: bytes and bytes";
@@ -389,6 +409,16 @@ impl Program for Registry {
                 let is_sealed = self.prices().and_then(|_| Registry::own(call, &object))?.is_sealed;
                 call.set_rates(&object, is_sealed, Rates { member, guests })?;
                 answer(&())
+            }
+            16 => {
+                let usage = "found takes [program, arguments, guests]: bytes, bytes and a number";
+                let (program, arguments, guests): (Value, Value, u64) = read(arguments, 3, usage)?;
+                let arguments = arguments.into_bytes().map_err(|_| invalid_arguments(usage))?;
+                self.found(call, Digest(hash(program)?), &arguments, guests)
+            }
+            17 => {
+                let (holder,): (Value,) = read(arguments, 1, "storage takes [holder]: bytes")?;
+                self.storage_of(call, &Address(hash(holder)?))
             }
             _ => Err(unknown_method(method)),
         }

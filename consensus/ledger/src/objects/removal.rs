@@ -4,6 +4,7 @@
 //! (`upgrade.rs`).
 
 use super::call::Call;
+use super::creation::no_owner;
 use super::failure::{refuse, unknown_object};
 use super::instance::{Instance, Step, Upgrade};
 use super::outbound::SEND_FUEL;
@@ -45,6 +46,10 @@ impl Call {
     pub(super) fn remove_own_object(&mut self) -> Result<(), Failure> {
         let (object, counters) = (self.context.object, self.counters());
         let instance = self.instance(&self.context.registry, &object).ok_or_else(unknown_object)?;
+        if instance.owner == no_owner() && instance.creator.is_none() {
+            // Somebody could found it again, and its messages would then repeat the ids of earlier ones.
+            return Err(refuse("not_allowed", "a founded object cannot be destroyed"));
+        }
         check_no_pending(&counters)?;
         if counters.balance != Amount::ZERO {
             // It travels as a reply, so even the smallest balance can leave, and an owner that is an object cannot send it back.

@@ -29,6 +29,8 @@ pub struct Attempt<'a> {
     pub arguments: &'a [u8],
     /// The most fuel that it may use.
     pub fuel: u64,
+    /// When its operation expires, or 0 if it has none yet.
+    pub expires_us: u64,
 }
 
 /// What a call would do if it ran next.
@@ -66,10 +68,11 @@ impl LiveObjects {
     /// Tries a call at a time, whether or not anybody can pay for it. It changes nothing. `None` if there is no such object.
     #[must_use]
     pub fn simulate(&self, attempt: Attempt<'_>, time_us: u64) -> Option<Simulated> {
-        let Attempt { object, caller, method, arguments, fuel } = attempt;
+        let Attempt { object, caller, method, arguments, fuel, expires_us } = attempt;
         let (ordinal, time_us) = (self.last_ordinal().saturating_add(1), time_us.max(self.time_us()));
         let seed = hash::hash_of(Domain::OperationSeed, &(ordinal, time_us));
-        let context = Context { object, caller, behalf: caller, ordinal, time_us, seed, ..Context::default() };
+        let context =
+            Context { object, caller, behalf: caller, ordinal, time_us, expires_us, seed, ..Context::default() };
         let mut called =
             self.has(&object).then(|| self.run_method(Call::new(context, &self.states, fuel), method, arguments))?;
 

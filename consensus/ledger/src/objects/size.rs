@@ -118,8 +118,11 @@ pub(super) fn users_key(program: &Digest) -> Bytes {
     ledger_key(b'p', &[&program.0])
 }
 
+/// The key of the number of units in use, under the address of zeros. The value is a `u32`, and there is none for 0.
+pub const UNITS_KEY: u8 = b'u';
+
 pub(super) fn units_key() -> Bytes {
-    ledger_key(b'u', &[])
+    ledger_key(UNITS_KEY, &[])
 }
 
 pub(super) fn quota_key(holder: &Address) -> Bytes {

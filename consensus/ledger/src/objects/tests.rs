@@ -5,6 +5,7 @@
 mod budget;
 mod crypto;
 mod engine;
+mod founding;
 mod fuel;
 mod gas;
 mod lanes;

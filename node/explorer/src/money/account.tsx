@@ -2,7 +2,7 @@ import { shardOf, shardWord } from "../../../../sdk/typescript/src/committee.js"
 import { addressBytes } from "../../../../sdk/typescript/src/index.js";
 import { type NodeInfo } from "../rpc.js";
 import { Amount, Card, Columns, counted, grouped, href, Id, isObject, Money, Notice, Page, Reported, Stat, Stats, Time, Trouble, useCurrency } from "../ui.js";
-import { Claim, ProofDate, Statement, Unproven, Unverified, useProvenAccount } from "../verify.js";
+import { Claim, ProofDates, Statement, Unproven, Unverified, useProvenAccount } from "../verify.js";
 import { Balance, type Balances, Contradiction, useBalances } from "./balance.js";
 import { Payments } from "./history.js";
 
@@ -28,8 +28,8 @@ function ProvenState({ address, waits }: { address: string; waits: boolean }) {
           of={proof}
           show={({ account: { epoch, exists, balance }, ...shown }) => (
             <>
-              This browser has checked the proof: in epoch {grouped(epoch)} {exists ? <>it had <Money of={balance} /></> : "it did not exist"}.
-              That state is from <ProofDate of={shown} />.
+              This browser has checked the proof: in epoch {grouped(epoch)} {exists ? <>it had <Money of={balance} /></> : "it did not exist"}.{" "}
+              <ProofDates of={shown} />
             </>
           )}
         />

@@ -6,7 +6,7 @@ import { addressBytes, addressText, type FinalPayment } from "../../../../sdk/ty
 import { useReply } from "../net.js";
 import { type Transaction } from "../rpc.js";
 import { Address, Ago, Amount, Card, Columns, download, Duration, Facts, Foreign, grouped, href, Icon, Id, isObject, memo, Money, Notice, Page, Reported, Stat, Stats, Time, Trouble, useCurrency } from "../ui.js";
-import { Claim, isFalse, ProofDate, Statement, Unproven, Unverified, useProvenPayment, useReceipt, type Verified } from "../verify.js";
+import { Claim, isFalse, ProofDates, Statement, Unproven, Unverified, useProvenPayment, useReceipt, type Verified } from "../verify.js";
 import { callOf } from "./call.js";
 import { Outcome } from "./outcome.js";
 import { Stages } from "./stages.js";
@@ -77,7 +77,7 @@ function Checks({ receipt: { reply: receipt, error }, proof }: { receipt: Return
           show={(shown) => (
             <>
               This browser has checked the proof: the payer has signed this payment, and its shard has applied it in
-              epoch {grouped(shown.payment.epoch)}. The proven state is from <ProofDate of={shown} />.
+              epoch {grouped(shown.payment.epoch)}. <ProofDates of={shown} />
             </>
           )}
         />

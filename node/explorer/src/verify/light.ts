@@ -1,7 +1,7 @@
 // Recursive proofs, checked by the light client's WebAssembly.
 import { type Network, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { bytesOf } from "../../../../sdk/typescript/src/reader.js";
-import { lightClient } from "../../../../zk/verify/wasm/light.mjs";
+import { GapError, lightClient } from "../../../../zk/verify/wasm/light.mjs";
 
 /** What a proof file shows. Numbers are decimal, and addresses are in hex. */
 export interface Shown {
@@ -9,12 +9,21 @@ export interface Shown {
   epochs: string;
   /** The time of the header in the file's path, or else of its oldest header. It is 0 at genesis. */
   time_us: string;
+  /** The time of the proof's oldest header. The sums of money are only as recent as this. */
+  oldest_us: string;
   /** Whether the secrets of its key are public. */
   forgeable: boolean;
   supply: string;
   global_root: string;
   account?: { address: string; epoch: string; exists: boolean; balance: string; next_seq: string };
   payment?: { id: string; payer: string; payee: string; amount: string; epoch: string };
+}
+
+/** The file's dates are too far apart. A shard that has stopped causes this too, so it does not show that the node lies. */
+export class DatesApart extends SmtError {
+  constructor(readonly dates: Pick<Shown, "time_us" | "oldest_us">) {
+    super("dates_apart", "its shard's header is much newer than the proof's oldest header");
+  }
 }
 
 /** The size of a proof without a path, for a network of any size. */
@@ -46,12 +55,13 @@ export async function checkProof(network: Network, fetchFile: () => Promise<stri
   const verify = await (loaded ??= load());
   const name = network.hash + file;
   try {
-    const shown: Shown = remembered.get(name) ?? verify(bytesOf(file), network.hash, key);
+    const shown: Shown = remembered.get(name) ?? verify(bytesOf(file), network.hash, key, { epochMs: network.epochMs });
     if (shown.forgeable && network.kind !== "development") throw new Error("anybody can forge proofs under its key");
     if (remembered.size >= REMEMBERED_MAX) remembered.clear();
     remembered.set(name, shown);
     return shown;
   } catch (error) {
+    if (error instanceof GapError) throw new DatesApart(error.dates);
     throw new SmtError("bad_proof", (error as Error).message);
   }
 }

@@ -3,23 +3,28 @@ import { type Reply, useReply } from "../net.js";
 import { Ago, Badge, Card, Columns, Command, Empty, Facts, Foreign, grouped, Id, Money, Notice, Page, Time } from "../ui.js";
 import { EndpointForm } from "./endpoint-form.js";
 import { GenesisCard } from "./genesis-card.js";
-import { PROOF_BYTES, type Shown } from "./light.js";
+import { DatesApart, PROOF_BYTES, type Shown } from "./light.js";
 import { Claim, Statement, Unverified } from "./marks.js";
 import { useGlobalProof, type Verified } from "./verified.js";
 
 /** The age from which a state is called old, as in `smt-node light verify`. */
 const OLD_MS = 3_600_000;
 
-/** The date of what a recursive proof shows, with a warning if that is long ago. */
-export function ProofDate({ of: { time_us } }: { of: Shown }) {
-  const isOld = Date.now() - Number(time_us) / 1000 >= OLD_MS;
+/** A date in a recursive proof, with a warning if that is long ago. */
+function ProofDate({ us }: { us: string }) {
+  const isOld = Date.now() - Number(us) / 1000 >= OLD_MS;
   return (
     <>
-      {time_us === "0" ? "genesis" : <><Time us={time_us} />, <Ago us={time_us} /></>}
+      {us === "0" ? "genesis" : <><Time us={us} />, <Ago us={us} /></>}
       {isOld && " (old: it may have changed since)"}
     </>
   );
 }
+
+/** Both dates of a file with a path, as sentences. */
+export const ProofDates = ({ of: { time_us, oldest_us } }: { of: DatesApart["dates"] }) => (
+  <>The shard's state is from <ProofDate us={time_us} />. The oldest shard state in the proof is from <ProofDate us={oldest_us} />.</>
+);
 
 function forgers({ value, network }: Verified<Shown>): string {
   if (value.forgeable) return "Anybody, because the secrets of its key are public.";
@@ -28,7 +33,8 @@ function forgers({ value, network }: Verified<Shown>): string {
 }
 
 function Proof({ proof }: { proof: Verified<Shown> }) {
-  const says = () => "This browser has checked the proof: each shard's state is signed by a committee that descends from genesis, and no money was created.";
+  const says = () =>
+    "This browser has checked the proof: each shard's committee has signed its state, and the totals which they declare add up. It proves no single payment or call.";
   return (
     <>
       <Statement of={proof} show={says} />
@@ -36,7 +42,7 @@ function Proof({ proof }: { proof: Verified<Shown> }) {
         of={[
           ["Shards", <Claim of={proof} show={() => grouped(String(3 ** proof.network.level))} />],
           ["Sum of their epochs", <Claim of={proof} show={({ epochs }) => grouped(epochs)} />],
-          ["Oldest shard state", <Claim of={proof} show={(shown) => <ProofDate of={shown} />} />],
+          ["Oldest shard state", <Claim of={proof} show={({ oldest_us }) => <ProofDate us={oldest_us} />} />],
           ["Supply", <Claim of={proof} show={({ supply }) => <Money of={supply} />} />],
           ["Root", <Claim of={proof} show={({ global_root }) => <Id of={global_root} />} />],
           ["It does not say", "That this is the newest state, that it continues the state of an earlier proof, or that no quorum has signed another one."],
@@ -55,6 +61,14 @@ function NoProofReason() {
 
 /** Why a payment or an account is not shown under a recursive proof. */
 export function Unproven({ of: error, what }: { of: Reply<unknown>["error"]; what: string }) {
+  if (error instanceof DatesApart) {
+    return (
+      <Notice>
+        <p>The recursive proof does not verify this {what}, because its dates are too far apart. <ProofDates of={error.dates} /></p>
+        <p>The totals of money are only as recent as the oldest state. Another shard may have stopped, or the prover has kept an old state of it.</p>
+      </Notice>
+    );
+  }
   if (!error?.is("not_yet")) return <Unverified of={error} what="The recursive proof" />;
   return <Notice><p>No recursive proof covers this {what} yet.</p><NoProofReason /></Notice>;
 }

@@ -102,7 +102,7 @@ function Purchase() {
   const [{ busy, paid, error }, setLast] = useState<{ busy?: true; paid?: Payment; error?: SmtError }>({});
   const { network, registry } = bench;
   if (hasValue(network)) {
-    return <><small class="quiet">This page pays no real money. Buy gas with your wallet:</small><Command text={`smt-node object fund ${holderOf(bench)} --gas AMOUNT`} /></>;
+    return <><small class="quiet">This page pays no real money. Buy gas with your wallet:</small><Command text={`smt-node object fund ${holderOf(bench)} --gas MONEY`} /></>;
   }
   const submit = async (_: Plain[], amount: bigint) => {
     setLast({ busy: true });

@@ -97,6 +97,36 @@ fn a_description_cannot_write_on_the_terminal() {
 }
 
 #[test]
+fn a_pool_key_has_to_be_whole_and_strong_enough_for_an_open_network() {
+    let folder = Folder::new();
+    let (prover, solo) = smt_pool::Prover::solo(folder.dir.path()).unwrap();
+    let with = |file: &std::path::Path| format!("{}pool_key = {:?}\n", folder.description, file.file_name().unwrap());
+    let (Founded { genesis, book }, without) =
+        (folder.build(&with(&solo)).unwrap(), folder.build(&folder.description).unwrap());
+    let (named, mut file) = (genesis.pool.unwrap(), smt_pool::KeyFile::read(&solo).unwrap());
+    assert_eq!((named.program, named.proving_key.0), (smt_pool::program_hash(), file.hash()));
+    assert_eq!(named.verifying_key, prover.verifying_key().as_bytes());
+    assert!(without.genesis.pool.is_none() && without.book.genesis_hash != book.genesis_hash);
+
+    folder.refuses(&format!("closed = true\n{}", with(&solo)), &["a closed network cannot have a pool_key"]);
+    let fee_accounts = [0, 1, 2].map(|shard| address(NetworkKind::Value, shard));
+    let money = format!("fee_accounts = {fee_accounts:?}\naccounts = {{ {} = 1000 }}\n# faucet", fee_accounts[0]);
+    let of_value = with(&solo).replace("\"test\"", "\"value\"").replace("faucet", &money);
+    folder.refuses(&of_value, &["pool_key", "made by one person"]);
+
+    let development = smt_zk::artefacts::insecure_key(&smt_pool::constraints()).unwrap();
+    let kept = smt_zk::artefacts::keep(folder.dir.path(), "development", &development, &smt_types::crypto::Field::ZERO)
+        .unwrap();
+    folder.refuses(&with(&kept.with_extension("key")), &["pool_key", "the development key"]);
+
+    file.0[100_000] ^= 1;
+    fs::write(&solo, file.0).unwrap();
+    for bad in [solo.clone(), solo.with_extension("vk"), solo.with_extension("missing")] {
+        folder.refuses(&with(&bad), &["pool_key", "missing, damaged, or no proving key"]);
+    }
+}
+
+#[test]
 fn a_changed_operator_file_is_refused() {
     let folder = Folder::new();
     let (good, other) = (folder.read("bob"), operator("bob", &[seeds(1)]));

@@ -202,7 +202,7 @@ impl Admission {
 
     /// Runs a guest's call on a copy of the newest state. It also decides about the call, so that the next trial on this thread sees it.
     fn try_call(&self, guest: &Guest, sponsor: &Address) -> Result<Step, Rejected> {
-        let Operation { object, method, fuel, caller, ref arguments, .. } = guest.operation;
+        let Operation { object, method, fuel, expires_us, caller, ref arguments, .. } = guest.operation;
         let ahead: Vec<Writes> = {
             let guests = lock(&self.guests);
             let newest = guests.admitted(sponsor).rchunks(WRITES_MAX).next().unwrap_or_default();
@@ -215,7 +215,7 @@ impl Admission {
             let text = "an object does not pay when a guest calls a getter. Read it with `smt_readObject`, or pay with your own gas";
             return Err(RpcError::new(ErrorKind::NoGas, text).into());
         }
-        let attempt = Attempt { object, caller: caller.address(), method, arguments, fuel };
+        let attempt = Attempt { object, caller: caller.address(), method, arguments, fuel, expires_us };
         let try_on = |live: &LiveObjects| {
             live.simulate(attempt, self.node.time_for_calls_us(live)).ok_or(Rejected::Core(Unordered::UnknownObject))
         };

@@ -5,9 +5,6 @@ use clap::{Args, Subcommand};
 use smt_wallet::keystore::KeyName;
 use std::path::PathBuf;
 
-/// The storage that a pool starts with. It buys more by itself.
-pub(crate) const POOL_UNITS: u32 = 16;
-
 /// When to stop waiting.
 #[derive(Clone, Copy, Debug, Args)]
 #[group(skip)]
@@ -83,7 +80,7 @@ pub enum Account {
     Balance(View),
     /// List private payments, newest first
     History(View),
-    /// Continue the private payments whose outcome was never shown. Repeating it is safe
+    /// Continue the private payments whose outcome was never shown, unless they have expired. Repeating it is safe
     Finish {
         /// The key.
         #[command(flatten)]
@@ -123,22 +120,11 @@ pub struct View {
 /// The commands of `wallet pool`.
 #[derive(Debug, Subcommand)]
 pub enum Pool {
-    /// Verify the wallet's pool, and show its terms and size
+    /// Show the terms and the size of the network's pool
     Show(Timeout),
-    /// Verify a pool, and use it for all private payments in this network. Money in another pool stays there
-    Use {
-        /// The pool's address, from a source that you trust
-        address: String,
-        /// The pool's proving key, from a source that you trust [default: the development key]
-        #[arg(long, value_name = "FILE")]
-        proving_key: Option<PathBuf>,
-        /// When to stop waiting.
-        #[command(flatten)]
-        timeout: Timeout,
-    },
-    /// Create and seal a pool in the node's shard, and use it
+    /// Create the pool that the network's genesis names, and store its proving key there. Anybody can do that, and repeating it is safe
     Create(CreatePool),
-    /// Make a proving key for a test network on this machine alone. The pool's users have to trust you
+    /// Make a proving key for the genesis of a test network, on this machine alone. The pool's users have to trust you
     MakeKey {
         /// Folder for the key's file
         #[arg(long, value_name = "FOLDER", default_value = ".")]
@@ -149,13 +135,10 @@ pub enum Pool {
 /// Flags of `wallet pool create`.
 #[derive(Debug, Args)]
 pub struct CreatePool {
-    /// The proving key, from a ceremony or from `wallet pool make-key` [default: the development key]
-    #[arg(long, value_name = "FILE")]
-    pub proving_key: Option<PathBuf>,
-    /// The pool's first storage on a network with prices, in units of 64 KiB. Its deposit stays locked for ever
-    #[arg(long, value_name = "N", default_value_t = POOL_UNITS, value_parser = clap::value_parser!(u32).range(i64::from(POOL_UNITS)..))]
-    pub units: u32,
-    /// Pay and seal without asking
+    /// The proving key that the genesis names. A development network needs none
+    #[arg(value_name = "FILE")]
+    pub file: Option<PathBuf>,
+    /// Pay without asking
     #[arg(long)]
     pub yes: bool,
     /// The key that signs and pays.

@@ -78,8 +78,8 @@ fn write_phrase(name: &KeyName, phrase: &Phrase, path: &Path) -> Result<(), Fail
 pub(super) fn recover(context: &Context, flags: &Recover) -> Result<Report, Failure> {
     let keystore = Keystore::open(&context.dir)?;
     let (name, hrp) = (free_name(&keystore, flags.name.as_ref())?, hrp(context, &flags.prefix)?);
-    let seed = Phrase::parse(&read_words(flags.phrase_file.as_deref())?)?.key(flags.account);
-    let entry = keystore.create(&name, &seed, &flags.passphrase.ask_new(name.as_str())?, Cost::DEFAULT);
+    let seeds = Phrase::parse(&read_words(flags.phrase_file.as_deref())?)?.seeds(flags.account);
+    let entry = keystore.create_recovered(&name, &seeds, &flags.passphrase.ask_new(name.as_str())?, Cost::DEFAULT);
     let entry = entry.map_err(|error| match &error {
         KeystoreError::Held(held) => {
             let text =

@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 use smt_base::output::{Exit, Failure, Report, Reported, one_line};
 use smt_client::journal::Entry;
 use smt_client::send::{Patience, Progress, SendError};
+use smt_wallet::keystore::{KeyEntry, Keystore};
 use smt_wallet::network::Network;
 use smt_wallet::send::Sender;
 use smt_wallet::{IntoFailure, ReportedPayments};
@@ -18,9 +19,24 @@ pub(super) fn list(context: &Context, flags: &Open) -> Result<Report, Failure> {
     let payer = account_or_only_key(&context.dir, network.hrp(), flags.account.as_deref())?;
     let open = network.journal(payer).open_entries().map_err(IntoFailure::into_failure)?;
     let mut lines: Vec<_> = open.iter().map(|entry| line(&network, entry)).collect();
-    lines.push(if open.is_empty() { NONE } else { "`smt-node wallet finish` shows their outcomes" }.to_owned());
+    lines.extend((!open.is_empty()).then(|| "`smt-node wallet finish` shows their outcomes".to_owned()));
     let payments: Vec<_> = open.iter().map(|entry| fields(&network, entry)).collect();
-    Ok(Report::new(lines.join("\n"), json!({ "payments": payments })))
+
+    let mut private = Vec::new();
+    if smt_private::has_open_payments(&network, &payer) {
+        let keystore = Keystore::open(&context.dir)?;
+        for KeyEntry { name, .. } in keystore.list()?.iter().filter(|key| key.address == payer) {
+            let seeds = keystore.unlock_both(name, &flags.passphrase.ask(name.as_str())?)?;
+            private = smt_private::report::open_payments(&network, &seeds)?;
+        }
+        lines.extend(private.iter().map(|(line, _)| line.clone()));
+        lines.push(
+            "`smt-node wallet private finish` sends those whose deadline has not passed, and shows which ones were paid".to_owned(),
+        );
+    }
+    let private: Vec<_> = private.into_iter().map(|(_, fields)| fields).collect();
+    let human = if lines.is_empty() { NONE.to_owned() } else { lines.join("\n") };
+    Ok(Report::new(human, json!({ "payments": payments, "private": private })))
 }
 
 pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failure> {
@@ -49,11 +65,15 @@ pub(super) fn finish(context: &Context, flags: &Finish) -> Result<Report, Failur
         fields.extend([("outcome".into(), outcome.into()), ("receipt".into(), receipt.into())]);
         payments.push(fields);
     }
+    let has_private = smt_private::has_open_payments(&network, &payer);
+    lines.extend(
+        has_private.then(|| "this key has open private payments, which `smt-node wallet open` lists".to_owned()),
+    );
     let human = if lines.is_empty() { NONE.to_owned() } else { lines.join("\n") };
     let is_done = ended.len() == payments.len();
     let reported: Option<Box<dyn Reported>> = Some(Box::new(ReportedPayments(sender.journal, ended)));
     if is_done {
-        return Ok(Report { human, json: json!({ "payments": payments }), reported });
+        return Ok(Report { human, json: json!({ "payments": payments, "has_private": has_private }), reported });
     }
     let text = format!("some payments are still open; repeat the command, or try another node (--rpc URL)\n{human}");
     let mut failure = Failure::text(Exit::Unfinished, "outcome_unknown", text).with("payments", payments);

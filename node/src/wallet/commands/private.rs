@@ -1,26 +1,27 @@
 //! Private payments: the command line of [`smt_private`].
 
-use super::{Context, bad_address, check_prefix, hrp, network_of, parse_address, payee_of, payer_seed, signing_seed};
-use crate::wallet::cli::private::{Account, CreatePool, Owner, Pool, Shield, Timeout, Unshield, View};
+use super::{Context, bad_address, check_prefix, hrp, network_of, only_key, payee_of};
+use crate::wallet::cli::private::{Account, Owner, Pool, Shield, Timeout, Unshield, View};
 use crate::wallet::cli::{Once, Payer, Send, Wait, What};
 use serde_json::json;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, quietly, say};
-use smt_pool::{PrivateAddress, SpendingKey, ViewingKey};
-use smt_private::{Chosen, Deposit, Node, PoolKey, Request, development, report};
+use smt_pool::{PrivateAddress, Prover, SpendingKey, ViewingKey};
+use smt_private::{Deposit, NetworkPool, Node, Request, report};
+use smt_wallet::keystore::{KeyName, Keystore};
 use smt_wallet::network::Network;
-use smt_wallet::secret::{Seed, read_words};
+use smt_wallet::secret::{Seeds, read_words};
 use std::time::Duration;
 
 pub(super) fn shield(context: &Context, flags: &Shield) -> Result<Report, Failure> {
-    let (node, seed) = (node(context, flags.timeout)?, payer_seed(context, &flags.payer)?);
+    let (node, seeds) = (node(context, flags.timeout)?, seeds(context, None, &flags.payer)?);
     let deposit = Deposit {
         amount: flags.amount.amount(),
         idempotency_key: flags.once.idempotency_key.clone(),
         idempotency_period: Duration::from_secs(flags.once.idempotency_period),
         again: flags.once.again,
     };
-    smt_private::shield(&node, &chosen(context, &node)?, &seed, &deposit)
+    smt_private::shield(&node, &created(context, &node)?, &seeds, &deposit)
 }
 
 pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
@@ -51,24 +52,30 @@ fn request(payee: String, what: &What, once: &Once) -> Request {
 }
 
 fn pay(context: &Context, node: &Node, payer: &Payer, request: Request, again: bool) -> Result<Report, Failure> {
-    let seed = payer_seed(context, payer)?;
-    smt_private::Payer::new(node, &chosen(context, node)?, &seed)?.pay(request, again)
+    let seeds = seeds(context, None, payer)?;
+    smt_private::Payer::new(node, &created(context, node)?, &seeds)?.pay(request, again)
 }
 
 pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Failure> {
     match action {
         Account::Address { owner, prefix } => {
-            let address = viewing_key(context, owner)?.address().to_bech32(hrp(context, prefix)?);
+            let address = viewing_key(&owner.seeds(context)?).address().to_bech32(hrp(context, prefix)?);
             Ok(Report::new(address.clone(), json!({ "address": address })))
         }
-        Account::Balance(flags) => view(context, flags, report::balance),
-        Account::History(flags) => view(context, flags, report::history),
+        Account::Balance(flags) => {
+            let (node, key, seeds) = viewer(context, flags)?;
+            report::balance(&node, &created(context, &node)?, &key, seeds.as_ref())
+        }
+        Account::History(flags) => {
+            let (node, key, _) = viewer(context, flags)?;
+            report::history(&node, &created(context, &node)?, &key)
+        }
         Account::Finish { owner, timeout } => {
-            let (node, seed) = (node(context, *timeout)?, seed(context, owner)?);
-            smt_private::Payer::new(&node, &chosen(context, &node)?, &seed)?.finish()
+            let (node, seeds) = (node(context, *timeout)?, owner.seeds(context)?);
+            smt_private::Payer::new(&node, &created(context, &node)?, &seeds)?.finish()
         }
         Account::ViewingKey { owner, out, prefix } => {
-            let key = viewing_key(context, owner)?.to_bech32(hrp(context, prefix)?);
+            let key = viewing_key(&owner.seeds(context)?).to_bech32(hrp(context, prefix)?);
             durable::create(out, key.as_bytes()).map_err(|error| Failure::file(out, &error))?;
             let file = out.display().to_string();
             let human = format!(
@@ -79,79 +86,51 @@ pub(super) fn account(context: &Context, action: &Account) -> Result<Report, Fai
     }
 }
 
-fn view(
-    context: &Context,
-    flags: &View,
-    show: fn(&Node, &Chosen, &ViewingKey) -> Result<Report, Failure>,
-) -> Result<Report, Failure> {
+/// The node, the key that reads the account, and the owner's secrets unless a viewing key was given.
+fn viewer(context: &Context, flags: &View) -> Result<(Node, ViewingKey, Option<Seeds>), Failure> {
     let node = node(context, flags.timeout)?;
-    let key = match &flags.viewing_key {
-        None => viewing_key(context, &flags.owner)?,
-        Some(path) => {
-            let bad = |error| Failure::text(Exit::Failed, "not_a_key", format!("not a viewing key: {error}"));
-            let (found, key) = ViewingKey::parse(read_words(Some(path))?.trim()).map_err(bad)?;
-            check_prefix(found, node.network().hrp(), "the viewing key").map(|()| key)?
-        }
+    let Some(path) = &flags.viewing_key else {
+        return flags.owner.seeds(context).map(|seeds| (node, viewing_key(&seeds), Some(seeds)));
     };
-    show(&node, &chosen(context, &node)?, &key)
+    let bad = |error| Failure::text(Exit::Failed, "not_a_key", format!("not a viewing key: {error}"));
+    let (found, key) = ViewingKey::parse(read_words(Some(path))?.trim()).map_err(bad)?;
+    check_prefix(found, node.network().hrp(), "the viewing key").map(|()| (node, key, None))
 }
 
 pub(super) fn pool(context: &Context, action: &Pool) -> Result<Report, Failure> {
     match action {
-        Pool::Show(timeout) => node(context, *timeout).and_then(|node| report::pool(&node, &chosen(context, &node)?)),
-        Pool::Use { address, proving_key, timeout } => {
-            let node = node(context, *timeout)?;
-            let address = parse_address(node.network().hrp(), address)?;
-            choose(&node, &Chosen { address, key: PoolKey::adopt(&node, proving_key.as_deref())? })
+        Pool::Show(timeout) => node(context, *timeout).and_then(|node| report::pool(&node, &created(context, &node)?)),
+        Pool::Create(flags) => {
+            let node = node(context, flags.timeout)?;
+            let pool = NetworkPool::of(&node)?;
+            (context.create_pool)(&context.choice, &node, &pool, Some(flags))?;
+            report::pool(&node, &pool)
         }
-        Pool::Create(flags) => create(context, flags),
         Pool::MakeKey { out } => {
-            let file = PoolKey::make_solo(out)?.display().to_string();
-            Ok(Report::new(
-                format!("the proving key is in {file}; every user of the pool needs a copy"),
-                json!({ "file": file }),
-            ))
+            let made = Prover::solo(out).map_err(|error| Failure::new(Exit::Failed, "bad_proving_key", &error));
+            let file = made?.1.display().to_string();
+            let human = format!("the proving key is in {file}; name it as `pool_key` in the network's description");
+            Ok(Report::new(human, json!({ "file": file })))
         }
     }
 }
 
-fn create(context: &Context, flags: &CreatePool) -> Result<Report, Failure> {
-    let node = node(context, flags.timeout)?;
-    let key = PoolKey::adopt(&node, flags.proving_key.as_deref())?;
-    let address = (context.create_pool)(&context.choice, &node, &key, Some(flags))?;
-    choose(&node, &Chosen { address, key }).map_err(|failure| {
-        // Repeating the command would create a second pool.
-        let advice =
-            format!("the pool was created; go on with: smt-node wallet pool use {}", node.network().show(&address));
-        Failure::text(Exit::Failed, &failure.kind, format!("{}\n{advice}", failure.message))
-    })
-}
-
-fn choose(node: &Node, chosen: &Chosen) -> Result<Report, Failure> {
-    let verified = report::pool(node, chosen)?;
-    if let Some(former) = Chosen::load(node).ok().flatten().filter(|former| former.address != chosen.address) {
-        say(&format!(
-            "money and open payments in the former pool stay there: {}",
-            node.network().show(&former.address)
-        ));
+/// The network's pool. On a development network, the first wallet that needs it creates it.
+fn created(context: &Context, node: &Node) -> Result<NetworkPool, Failure> {
+    let pool = NetworkPool::of(node)?;
+    match pool.exists(node)? {
+        true => {}
+        false if node.network().genesis().pool.is_none() => {
+            say("creating this development network's shielded pool; that happens once, and costs you nothing");
+            quietly(|| (context.create_pool)(&context.choice, node, &pool, None))?;
+        }
+        false => {
+            let text = "the node says that nobody has created the network's pool yet; anybody who has its proving key can do that with: \
+                smt-node wallet pool create FILE";
+            return Err(Failure::text(Exit::Unfinished, "not_created", text));
+        }
     }
-    chosen.store(node).map(|()| verified)
-}
-
-/// The pool that the user has chosen, or else that of a development network.
-fn chosen(context: &Context, node: &Node) -> Result<Chosen, Failure> {
-    if let Some(chosen) = Chosen::load(node)? {
-        return Ok(chosen);
-    }
-    if !node.network().is_development() {
-        let text =
-            "no pool is chosen in this network; choose one with: smt-node wallet pool use ADDRESS --proving-key FILE";
-        return Err(Failure::text(Exit::Failed, "no_pool", text));
-    }
-    development::pool(node, |key| {
-        say("creating this development network's shielded pool; that happens once, and costs you nothing");
-        quietly(|| (context.create_pool)(&context.choice, node, key, None))
-    })
+    Ok(pool)
 }
 
 fn node(context: &Context, timeout: Timeout) -> Result<Node, Failure> {
@@ -162,10 +141,24 @@ fn node_of(context: &Context, network: Network, timeout: Timeout) -> Result<Node
     Node::new(context.remote.clone(), network, Duration::from_secs(timeout.seconds.into()))
 }
 
-fn seed(context: &Context, Owner { name, key }: &Owner) -> Result<Seed, Failure> {
-    signing_seed(&context.dir, name.as_ref().or(key.from.as_ref()), key.key_file.as_deref(), &key.passphrase)
+impl Owner {
+    fn seeds(&self, context: &Context) -> Result<Seeds, Failure> {
+        seeds(context, self.name.as_ref(), &self.key)
+    }
 }
 
-fn viewing_key(context: &Context, owner: &Owner) -> Result<ViewingKey, Failure> {
-    Ok(SpendingKey::from_seed(seed(context, owner)?.as_bytes()).viewing_key())
+/// Both secrets of a key in the wallet. `name` takes the place of `--from`.
+fn seeds(context: &Context, name: Option<&KeyName>, payer: &Payer) -> Result<Seeds, Failure> {
+    if payer.key_file.is_some() {
+        let text = "a key file can pay only in public; private money needs a key from `wallet new` or `wallet recover` (--from NAME)";
+        return Err(Failure::text(Exit::Usage, "no_private_key", text));
+    }
+    let keystore = Keystore::open(&context.dir)?;
+    let name =
+        name.or(payer.from.as_ref()).map_or_else(|| only_key(&context.dir), |name| Ok(keystore.find(name)?))?.name;
+    Ok(keystore.unlock_both(&name, &payer.passphrase.ask(name.as_str())?)?)
+}
+
+fn viewing_key(seeds: &Seeds) -> ViewingKey {
+    SpendingKey::from_seed(seeds.private.as_bytes()).viewing_key()
 }

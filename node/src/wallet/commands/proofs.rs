@@ -14,10 +14,14 @@ use smt_types::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
 use smt_types::{Canonical, Digest, Genesis, NetworkId, PaymentId, ShardAddress};
 use smt_wallet::IntoFailure;
 use smt_wallet::network::{self, Network};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Longest wait for an object's reply.
 const REPLY_PATIENCE: Duration = Duration::from_secs(30);
+
+/// Longest wait for a record to reach a cut, and the pause between two requests.
+const CUT_PATIENCE: Duration = Duration::from_secs(10);
+const PAUSE: Duration = Duration::from_millis(250);
 
 pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report, Failure> {
     let network = context.network(None)?;
@@ -27,7 +31,7 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
     if let Some(name) = &flags.at {
         let address = account_of(&context.dir, network.hrp(), name)?;
         let query = RecordQuery { id: id.into(), address: network.show(&address).into() };
-        let bytes = context.remote.call::<GetHistoryReceipt>(&query)?.receipt.0;
+        let bytes = history_receipt(context, &query)?;
         let (report, (found, shard)) = verified_record(&network, &bytes)?;
         if found != flags.id || !shard.contains(&address) {
             return Err(confused(format!("{found} in shard {shard}")));
@@ -55,21 +59,34 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
     write_out(flags.out.as_deref(), &bytes, report)
 }
 
+/// Fetches the receipt of a record, and waits if it has yet to reach a cut.
+fn history_receipt(context: &Context, query: &RecordQuery) -> Result<Vec<u8>, Failure> {
+    let started = Instant::now();
+    loop {
+        match context.remote.call::<GetHistoryReceipt>(query) {
+            Err(failure) if failure.kind == "not_yet" && started.elapsed() < CUT_PATIENCE => std::thread::sleep(PAUSE),
+            reply => return Ok(reply?.receipt.0),
+        }
+    }
+}
+
 /// Checks a receipt offline.
 ///
 /// # Errors
 /// [`Failure`] with the reason.
 pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
     let bytes = read_input(&flags.file, MAX_RECEIPT_BYTES.max(MAX_HISTORY_RECEIPT_BYTES))?;
-    let network = match (&flags.genesis, flags.genesis_hash) {
-        (Some(path), wanted) => {
-            let (genesis, hash) = network::read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, wanted)?;
-            smt_client::Network::trusted(genesis, hash)
-        }
-        (None, hash) => {
-            smt_client::Network::clone(&*flags.choice.pinned(hash, "give --genesis FILE or --genesis-hash HASH")?)
-        }
-    };
+    let network =
+        match (&flags.genesis, flags.genesis_hash) {
+            (Some(path), wanted) => {
+                let (genesis, hash) = network::read_genesis(&read_input(path, MAX_GENESIS_BYTES)?, wanted)?;
+                smt_client::Network::trusted(genesis, hash)
+            }
+            (None, hash) => smt_client::Network::clone(&*flags.choice.pinned(
+                hash,
+                "give --genesis FILE, which `smt-node wallet genesis --out FILE` fetches from any node",
+            )?),
+        };
     if HistoryReceipt::is_one(&bytes) {
         return Ok(verified_record(&network, &bytes)?.0);
     }

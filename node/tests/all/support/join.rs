@@ -92,7 +92,12 @@ impl Home {
 
     /// Builds such a network, and names the key files after their seats, like those of a development network.
     pub fn found(&self, more: &str) {
-        output(&mut self.describe(more)).unwrap();
+        self.found_with(self.describe(more));
+    }
+
+    /// The same with the command of [`Home::describe`], for a test that changes the description first.
+    pub fn found_with(&self, mut build: Command) {
+        output(&mut build).unwrap();
         fs::create_dir(self.path("net/keys")).unwrap();
         for (node, holder) in AddressBook::read(&self.path("net/network.toml")).unwrap().holders {
             fs::rename(self.path("keys").join(holder.keys), self.keys(node)).unwrap();

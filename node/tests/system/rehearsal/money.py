@@ -85,17 +85,18 @@ class Auditor(Actor):
     def step(self):
         for shard, chain in enumerate(self._chains):
             after = f"--after {shard}-{len(chain) - 1}.proof" if chain else ""
-            shown = self._fetch(shard, f"{shard}-{len(chain)}.proof", f"--account {self._customers.addresses[shard]}", after)
+            # The rehearsal stops shards, so another shard's header may be old.
+            shown = self._fetch(shard, f"{shard}-{len(chain)}.proof", f"--account {self._customers.addresses[shard]}", after, "--max-gap any")
             if shown and not (chain and chain[-1]["epochs"] == shown["epochs"]):
                 chain.append(shown)
 
-    def _fetch(self, shard, file, subject, after=""):
+    def _fetch(self, shard, file, subject, after="", flags=""):
         """Returns what the file proves. A replica may have none to give, but one that it gives has to be valid."""
         users, node = self._net.users, random.choice(self._net.shards[shard])
         (users.home / file).unlink(missing_ok=True)
         if users.attempt(f"smt-node light fetch {subject} {after} --out {file} --rpc {node.url}").returncode:
             return None
-        return json.loads(users.run(f"smt-node light verify {file} {after} --json"))
+        return json.loads(users.run(f"smt-node light verify {file} {after} {flags} --json"))
 
     def _has_reached(self, epochs):
         self.step()

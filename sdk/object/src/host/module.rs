@@ -20,6 +20,7 @@ mod smt {
         pub(super) fn program(to: *mut [u8; 32]);
         pub(super) fn registry(to: *mut [u8; 32]);
         pub(super) fn time() -> u64;
+        pub(super) fn deadline() -> u64;
         pub(super) fn ordinal() -> u64;
         pub(super) fn arguments(to: *mut u8);
         pub(super) fn answer(at: *const u8, len: usize);
@@ -90,6 +91,10 @@ of_32_bytes!(caller owner object seed program registry);
 
 pub fn time() -> u64 {
     unsafe { smt::time() }
+}
+
+pub fn deadline() -> u64 {
+    unsafe { smt::deadline() }
 }
 
 pub fn ordinal() -> u64 {

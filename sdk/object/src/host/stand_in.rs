@@ -61,6 +61,11 @@ pub fn time() -> u64 {
     paying(HOST_FUEL, 0, |machine| machine.shard.time)
 }
 
+/// The calls of a unit test cannot be delayed, so it is the same time.
+pub fn deadline() -> u64 {
+    time()
+}
+
 /// The number of the operation.
 pub fn ordinal() -> u64 {
     paying(HOST_FUEL, 0, |machine| machine.shard.ordinal)
@@ -267,7 +272,11 @@ fn call(object: Address, method: u32, bytes: &[u8]) -> Result<Vec<u8>> {
         Ok(machine.frame().object)
     })?;
     if object == REGISTRY {
-        ensure!(method == 3, "not_allowed", "a program can call only `create` of the registry");
+        if method == 17 {
+            // A unit test has no quotas, so `storage` answers as on a network without prices.
+            return Ok((256u64 << 20, 0u64).to_bytes());
+        }
+        ensure!(method == 3, "not_allowed", "a program can call only `create` and `storage` of the registry");
         return create(caller, bytes);
     }
     machine::enter(object, Some(caller), || machine::handle(method, bytes)).map_err(seen_by_caller)

@@ -3,6 +3,7 @@
 //! Wallets trust only the module that is built into them. After a change here, run `scripts/generate pool --write`.
 
 mod frontier;
+mod nullifiers;
 mod records;
 
 pub use frontier::{DEPTH, GROUPS_MAX};
@@ -11,23 +12,35 @@ pub use records::*;
 use frontier::{Frontier, ZERO};
 use smt_object::*;
 
-/// Most entries that `entries` returns.
-const PAGE: u32 = 128;
+/// Entries that share a row of the log.
+const ROW_ENTRIES: u32 = 8;
 
-/// A row of this length takes more storage than the longest exit: its entry, two nullifiers, counters that grow, and what a purchase of gas
-/// takes beyond its padding.
-const RESERVE_BYTES: usize = 1_190;
+/// Most rows that `entries` returns.
+const PAGE_ROWS: usize = 12;
 
-/// A row of this length takes slightly less storage than a payment that waits for its reply.
-const PURCHASE_BYTES: usize = 1_900;
+/// The storage of an empty pool: its program, its fixed rows, and two purchases that wait for their replies.
+pub const FIRST_BYTES: u64 = 2 << 20;
 
-/// The method that takes the registry's reply to a purchase of gas.
+/// The most storage that a deposit or a transfer takes together with one exit. That includes their parts of the rows that they share.
+pub const ENTRY_BYTES: u64 = (64 << 10) / ENTRIES_PER_UNIT;
+
+/// Bytes of a part of the proving key.
+pub const KEY_PART_BYTES: usize = 60_000;
+
+/// The storage that such a part takes.
+pub const STORED_PART_BYTES: u64 = KEY_PART_BYTES as u64 * 3 / 2 + 1_000;
+
+/// How far ahead a transfer may expire, in milliseconds.
+const LIFETIME_MS_MAX: u64 = 60 * 60_000;
+
+/// The methods that take the registry's replies to purchases.
 const BOUGHT_GAS: u32 = 6;
+const BOUGHT_STORAGE: u32 = 7;
 
-/// The pool buys storage each time it has got so many more groups of notes.
-pub const GROUPS_PER_PURCHASE: u32 = 16;
+/// The registry's getter for an object's capacity and the price of storage.
+const STORAGE: u32 = 17;
 
-/// It buys gas once it has the fees of so many spends.
+/// The pool buys gas once it has the fees of so many spends.
 pub const SPENDS_PER_PURCHASE: u64 = 16;
 
 /// A shielded pool. Money enters and leaves in public. Inside, nobody sees payer, payee or amount. Use it with `smt-node wallet`.
@@ -35,33 +48,28 @@ pub const SPENDS_PER_PURCHASE: u64 = 16;
 pub struct Pool {
     terms: Value<Terms>,
     head: Head,
-    log: List<Entry>,
+    /// Wallets restore their notes from it, so it has to outlast the shard's history.
+    log: List<Vec<Entry>>,
     /// The nullifiers of all spent notes.
-    spent: Map<Element, ()>,
+    spent: Map<Element, Vec<Element>>,
     frontier: Value<Frontier>,
-    /// Padding that keeps room for exits. There are at least as many rows as unspent notes of any value.
-    reserve: List<Vec<u8>>,
-    /// Padding that keeps room for a purchase of gas, so that even a full pool can make one. It is empty while a purchase is under way.
-    purchase: List<Vec<u8>>,
+    /// The parts of the proving key's file.
+    key: List<Vec<u8>>,
+    /// How many payments the pool has made.
+    payments: u64,
+    is_buying_gas: bool,
+    is_buying_storage: bool,
 }
 
 #[shared_object]
 impl Pool {
     #[init]
     fn init(&mut self, terms: Terms) {
+        self.head = Head { booked_bytes: FIRST_BYTES, missing_key: terms.proving_key, ..Head::default() };
         self.terms.set(&terms);
-        // The first row of a map also makes its counter, for which an exit might have no room.
-        self.spent.insert(&ZERO, &());
-        self.purchase.push(&vec![0; PURCHASE_BYTES]);
     }
 
-    /// Always fails. Otherwise an owner could plant notes with another program, upgrade to this one, and seal the object.
-    #[mutator(0)]
-    pub fn upgrade(&mut self) -> bool {
-        panic!("an existing object cannot become a pool; create a new one")
-    }
-
-    /// The network, the verifying key and the storage fee.
+    /// The network, the keys, and the lowest price of storage.
     #[getter(1)]
     pub fn terms(&self) -> Terms {
         check_query();
@@ -75,67 +83,91 @@ impl Pool {
         self.head.clone()
     }
 
-    /// Up to 128 entries of the log.
+    /// Up to 96 entries of the log.
     #[getter(3)]
     pub fn entries(&self, from: u32) -> Vec<Entry> {
         check_query();
-        (from..from.saturating_add(PAGE)).map_while(|index| self.log.get(index)).collect()
+        let rows = (from / ROW_ENTRIES..).take(PAGE_ROWS).map_while(|index| self.log.get(index));
+        rows.flatten().skip((from % ROW_ENTRIES) as usize).collect()
     }
 
     /// Turns a payment into a note for the owner that its memo hides.
     #[receiver(4)]
     pub fn deposit(&mut self, payment: Payment) -> Result<()> {
-        if payment.returned {
-            // The registry's change, which the next purchase uses.
-            return Ok(());
-        }
         let deposit = Deposit::from_memo(&payment.memo);
         let deposit = deposit.ok_or_else(|| Refusal::new("bad_memo", "deposit with `smt-node wallet shield`"))?;
+        ensure!(self.head.missing_key == ZERO, "not_ready", "the pool does not have its proving key yet");
         let terms = self.stored_terms();
-        let least = terms.least_deposit(fee());
+        let least = terms.least_deposit(deposit.doublings, fee());
         ensure!(payment.amount >= least, "too_little", "the least deposit is {least}");
-        let amount = payment.amount.checked_sub(terms.storage_fee).ok_or_else(out_of_range)?;
+        let unit_price = self.book_entry(&terms, deposit.doublings)?;
+
+        let fees = terms.storage_fee(deposit.doublings, fee());
+        let amount = payment.amount.checked_sub(fees).ok_or_else(out_of_range)?;
         self.head.shielded = self.head.shielded.checked_add(amount).ok_or_else(out_of_range)?;
-        let root = self.add_notes([poseidon(&[deposit.hidden_owner, zk::element(amount.into())]), ZERO])?;
-        self.record(Some(root), terms.storage_fee, Action::Deposit(deposit, amount));
+        let root = self.add_notes([poseidon(&[deposit.hidden_owner, zk::element(amount.into())]), ZERO]);
+        let action = Action::Deposit(deposit.paid_by(&caller()), amount);
+        self.record(Entry { time_ms: now(), root: Some(root), fees, payment: None, action });
+        self.top_up_storage(unit_price);
         Ok(())
     }
 
     /// Spends two notes. Anybody may call this, so sign with a new key.
     #[mutator(5)]
     pub fn transfer(&mut self, transfer: Transfer) -> Result<()> {
-        let (Transfer { spend, proof }, terms) = (transfer, self.stored_terms());
+        // All that can change between a gateway's trial and the real call comes before the proof, so such a failure costs little.
+        let Transfer { spend, proof } = transfer;
         check_form(&spend)?;
-        for nullifier in &spend.nullifiers {
-            ensure!(!self.spent.contains(nullifier), "spent", "a note has been spent already");
-            self.spent.insert(nullifier, &());
-        }
+        let is_spent = spend.nullifiers.iter().any(|nullifier| nullifiers::contains(&self.spent, nullifier));
+        ensure!(!is_spent && spend.nullifiers[0] != spend.nullifiers[1], "spent", "a note has been spent already");
+        let terms = self.stored_terms();
+        let unit_price = if spend.outputs.is_some() { self.book_entry(&terms, spend.doublings)? } else { 0 };
         let (fees, released) = spend.fees(&terms, fee()).zip(spend.released(&terms, fee())).ok_or_else(out_of_range)?;
         let claim = self.claim(&spend, &terms, released)?;
         ensure!(groth16_verify(&terms.key, &proof, &[claim]), "bad_proof", "the proof is not for this transfer");
 
+        spend.nullifiers.iter().for_each(|nullifier| nullifiers::insert(&mut self.spent, nullifier));
         self.head.shielded = self.head.shielded.checked_sub(released).ok_or_else(out_of_range)?;
-        if let Some(Withdrawal { payee, amount, memo }) = &spend.withdrawal {
-            pay(*payee, *amount, memo);
-        }
         self.head.for_gas += gas_fee(fee());
+        let payment = spend.withdrawal.as_ref().map(|Withdrawal { payee, amount, memo }| {
+            pay(*payee, *amount, memo);
+            self.count_payment()
+        });
+        let root = spend.outputs.as_ref().map(|[first, second]| self.add_notes([first.note, second.note]));
+        self.record(Entry { time_ms: now(), root, fees, payment, action: Action::Spend(Box::new(spend)) });
         self.top_up_gas();
-        let root = match &spend.outputs {
-            Some([first, second]) => Some(self.add_notes([first.note, second.note])?),
-            None => {
-                self.reserve.pop();
-                None
-            }
-        };
-        self.record(root, fees, Action::Spend(Box::new(spend)));
+        self.top_up_storage(unit_price);
         Ok(())
     }
 
-    /// The next purchase uses money that has come back. This cannot fail, because the padding takes less room than the payment has just freed.
+    /// The next purchase uses money that has come back.
     #[reply(6)]
     fn bought_gas(&mut self, _reply: Result<()>) {
         self.head.for_gas += amount();
-        self.purchase.push(&vec![0; PURCHASE_BYTES]);
+        self.is_buying_gas = false;
+    }
+
+    #[reply(7)]
+    fn bought_storage(&mut self, _reply: Result<()>) {
+        self.is_buying_storage = false;
+    }
+
+    /// Stores the next part of the proving key. `rest` is the hash of all later parts. Anybody may call this.
+    #[mutator(8)]
+    pub fn add_key_part(&mut self, part: Vec<u8>, rest: [u8; 32]) -> Result<()> {
+        let is_next = self.head.missing_key != ZERO && key_hash(&part, &rest) == self.head.missing_key;
+        ensure!(is_next, "wrong_part", "this is not the next part of the pool's proving key");
+        self.book(STORED_PART_BYTES)?;
+        self.key.push(&part);
+        self.head.missing_key = rest;
+        Ok(())
+    }
+
+    /// A part of the proving key's file. It is empty beyond the end.
+    #[getter(9)]
+    pub fn key_part(&self, number: u32) -> Vec<u8> {
+        check_query();
+        self.key.get(number).unwrap_or_default()
     }
 
     fn stored_terms(&self) -> Terms {
@@ -144,7 +176,8 @@ impl Pool {
 
     /// The circuit's public value. `poseidon` refuses numbers from the modulus on, so a nullifier has only one form.
     fn claim(&self, spend: &Spend, terms: &Terms, released: u64) -> Result<Element> {
-        let root = self.log.get(spend.anchor).and_then(|entry| entry.root);
+        let row = self.log.get(spend.anchor / ROW_ENTRIES).unwrap_or_default();
+        let root = row.get((spend.anchor % ROW_ENTRIES) as usize).and_then(|entry| entry.root);
         let root = root.ok_or_else(|| Refusal::new("unknown_root", "the anchor is no entry that has added notes"))?;
         let notes = match &spend.outputs {
             Some([first, second]) => [first.note, second.note],
@@ -155,32 +188,70 @@ impl Pool {
         Ok(poseidon(&[root, first, second, notes[0], notes[1], zk::element(released.into()), binding]))
     }
 
-    /// Returns the new root. One reserved exit is enough: a transfer can make two notes of value only by spending at least one.
-    fn add_notes(&mut self, notes: [Element; 2]) -> Result<Element> {
+    /// Reserves storage. Returns the present price of a unit, or 0 if none is for sale.
+    fn book(&mut self, bytes: u64) -> Result<u64> {
+        let (capacity, unit_price): (u64, u64) = call(registry(), STORAGE, (object(),))?;
+        self.head.booked_bytes += bytes;
+        // Only an entry starts a purchase, so room for one has to outlast the purchase that is under way.
+        let needed = self.head.booked_bytes + if self.is_buying_storage { ENTRY_BYTES } else { 0 };
+        ensure!(needed <= capacity, "state_full", "the pool has no room; withdraw whole notes");
+        Ok(unit_price)
+    }
+
+    /// The same for an entry that adds notes, and for one exit. That is enough, because a transfer can make two notes of value only by
+    /// spending at least one. So exits need no booking, and always have room.
+    fn book_entry(&mut self, terms: &Terms, doublings: u8) -> Result<u64> {
         ensure!(self.head.groups < GROUPS_MAX, "tree_full", "the pool takes no more notes; withdraw whole notes");
+        let unit_price = self.book(ENTRY_BYTES)?;
+        ensure!(terms.price_after(doublings) >= unit_price, "fee_too_low", "the price of storage has risen");
+        Ok(unit_price)
+    }
+
+    /// Returns the new root.
+    fn add_notes(&mut self, notes: [Element; 2]) -> Element {
         let mut frontier = self.frontier.get().unwrap_or_default();
         let root = frontier.append(self.head.groups, notes);
         self.frontier.set(&frontier);
-        self.reserve.push(&vec![0; RESERVE_BYTES]);
         self.head.groups += 1;
-        if self.head.groups.is_multiple_of(GROUPS_PER_PURCHASE) {
-            buy_storage(balance().saturating_sub(self.head.shielded + self.head.for_gas).saturating_sub(fee()));
+        root
+    }
+
+    /// Spends the storage fees if they buy a unit, unless a purchase is under way.
+    fn top_up_storage(&mut self, unit_price: u64) {
+        let offer = balance().saturating_sub(self.head.shielded + self.head.for_gas).saturating_sub(fee());
+        if unit_price > 0 && offer >= unit_price && !self.is_buying_storage {
+            buy_storage(offer).then(BOUGHT_STORAGE, ());
+            self.count_payment();
+            self.is_buying_storage = true;
         }
-        Ok(root)
     }
 
     /// Spends the gas fees if there are enough, unless a purchase is under way.
     fn top_up_gas(&mut self) {
         let least = gas_fee(fee()).saturating_mul(SPENDS_PER_PURCHASE).max(1);
-        if self.head.for_gas >= least && self.purchase.pop().is_some() {
+        if self.head.for_gas >= least && !self.is_buying_gas {
             buy_gas(std::mem::take(&mut self.head.for_gas) - fee()).then(BOUGHT_GAS, ());
+            self.count_payment();
+            self.is_buying_gas = true;
         }
     }
 
-    fn record(&mut self, root: Option<Element>, fees: u64, action: Action) {
-        let entry = Entry { time_ms: now(), root, fees, action };
+    /// Returns the number that the ledger has given to the payment that the pool has just made.
+    fn count_payment(&mut self) -> u64 {
+        self.payments += 1;
+        self.payments - 1
+    }
+
+    fn record(&mut self, entry: Entry) {
         self.head.digest = entry.digest(&self.head.digest);
-        self.head.entries = self.log.push(&entry) + 1;
+        let index = self.head.entries / ROW_ENTRIES;
+        if let Some(mut row) = self.log.get(index) {
+            row.push(entry);
+            self.log.set(index, &row);
+        } else {
+            self.log.push(&vec![entry]);
+        }
+        self.head.entries += 1;
     }
 }
 
@@ -190,6 +261,9 @@ fn check_query() {
 }
 
 fn check_form(spend: &Spend) -> Result<()> {
+    ensure!(spend.expires_ms() <= now() + LIFETIME_MS_MAX, "bad_transfer", "a transfer has to expire within an hour");
+    // The call has to expire first. So the ledger drops a late one for free, and none passes its trial only to expire at the pool's cost.
+    ensure!(deadline() < spend.expires_ms(), "expired", "the transfer has expired, or expires before its call does");
     // An exit that needs no note of value could use up the room that is kept for others.
     let Some(withdrawal) = &spend.withdrawal else {
         ensure!(spend.outputs.is_some(), "bad_transfer", "a transfer has to make notes or withdraw money");

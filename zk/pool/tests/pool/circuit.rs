@@ -16,7 +16,7 @@ type Attack = (String, Vec<Fr>);
 
 /// Ann spends two notes on notes of 600 and 400, and on the fees.
 fn honest() -> Inputs {
-    World::new(&[700, 500 + crate::world::GAS_FEE]).draft(ANN, &send(BOB, 600)).unwrap().inputs
+    World::new(&[700, 300 + STORAGE_FEE + GAS_FEE]).draft(ANN, &send(BOB, 600)).unwrap().inputs
 }
 
 fn with(inputs: &Inputs, changes: &[(&str, usize, i128)]) -> Inputs {

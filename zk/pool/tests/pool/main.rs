@@ -10,6 +10,8 @@
 
 mod circuit;
 mod gas;
+mod growth;
+mod key_parts;
 mod payments;
 mod random;
 mod refusals;

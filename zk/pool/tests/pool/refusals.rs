@@ -47,7 +47,7 @@ fn a_note_is_spent_once() {
     world.submit(&first).unwrap();
     assert_eq!(refusal(&mut world, &first), "spent");
     assert_eq!(refusal(&mut world, &second), "spent");
-    assert_eq!(world.log().status(&second), Status::Superseded);
+    assert_eq!(world.status(&second), Status::Superseded);
     assert_eq!(forged(&mut world, second.spend, |spend| spend.nullifiers.reverse()), "spent");
 }
 
@@ -112,6 +112,9 @@ fn whoever_relays_a_transfer_can_change_nothing() {
         |spend| outputs(spend).reverse(),
         |spend| spend.nullifiers[1][31] ^= 1,
         |spend| spend.anchor = 0,
+        |spend| spend.expires_min += 1,
+        |spend| spend.expires_min -= 1,
+        |spend| spend.doublings += 1,
         |spend| spend.outputs = None,
         |spend| spend.withdrawal = None,
     ];
@@ -127,9 +130,10 @@ fn whoever_relays_a_transfer_can_change_nothing() {
 fn a_proof_fails_in_another_pool_or_network_with_the_same_notes() {
     let world = World::new(&[5_000]);
     let (transfer, root) = (prove_quickly(&world.draft(ANN, &exit()).unwrap()), world.log().entries()[0].root);
-    let abroad = World::of(Shard::new(Limits::PUBLIC), Terms { network: [8; 32], ..world.pool.terms.clone() });
-    assert_eq!(abroad.pool.address, world.pool.address);
-    for mut other in [abroad, World::of(world.shard, world.pool.terms)] {
+    let (mut abroad, mut home) = (Shard::new(Limits::PUBLIC), world.shard);
+    abroad.terms.network = [8; 32];
+    let copy = home.start(PROGRAM, RegistryMethod::Create, |program| (program, world.pool.terms.to_arguments()));
+    for mut other in [World::of(abroad, first_units(0)), World::at(home, copy, first_units(0))] {
         other.deposit(ANN, 5_000 + STORAGE_FEE).unwrap();
         assert_eq!(other.log().entries()[0].root, root);
         assert_eq!(refusal(&mut other, &transfer), "bad_proof");
@@ -159,7 +163,7 @@ fn a_payment_that_makes_no_useful_note_goes_back() {
     for memo in ["", "note", &"0".repeat(64)] {
         assert_eq!(world.pay(5_000, memo).unwrap_err(), "bad_memo");
     }
-    let above_modulus = Deposit { hidden_owner: [0xff; 32], salt: Default::default() };
+    let above_modulus = Deposit { hidden_owner: [0xff; 32], salt: Default::default(), doublings: 0 };
     assert_eq!(world.pay(5_000, &above_modulus.to_memo()).unwrap_err(), "bad_element");
     assert_eq!(world.deposit(ANN, STORAGE_FEE + GAS_FEE + FEE).unwrap_err(), "too_little");
     world.deposit(ANN, STORAGE_FEE + GAS_FEE + FEE + 1).unwrap();
@@ -168,18 +172,7 @@ fn a_payment_that_makes_no_useful_note_goes_back() {
 }
 
 #[test]
-fn an_object_with_a_past_cannot_become_a_pool() {
-    let World { mut shard, pool } = World::new(&[]);
-    // Another program whose state fits: this one with an empty custom section.
-    let object = shard.create(&[PROGRAM, b"\0\x02\x01x"].concat(), pool.terms.to_arguments());
-    shard.buy_gas(object, FIRST_GAS);
-    shard.registry(RegistryMethod::Upgrade, &(object.0, program_hash().0)).unwrap();
-    let instance = shard.objects().instance(&object).unwrap();
-    assert!(instance.program != program_hash() && instance.error.contains("cannot become a pool"), "{instance:?}");
-}
-
-#[test]
-fn the_founder_has_no_power_over_a_sealed_pool() {
+fn the_founder_has_no_power_over_the_pool() {
     let World { mut shard, pool } = World::new(&[]);
     let object = pool.address.0;
     let attempts = [
@@ -188,15 +181,132 @@ fn the_founder_has_no_power_over_a_sealed_pool() {
         shard.registry(RegistryMethod::ReleaseGas, &(object,)),
         shard.registry(RegistryMethod::SetRates, &(object, 0u64, GUESTS_RATE - 1)),
         shard.registry(RegistryMethod::Remove, &(object,)),
-        shard.registry(RegistryMethod::RemoveProgram, &(program_hash().0,)),
+        shard.registry(RegistryMethod::HandOver, &(object, SHOP.0)),
     ];
-    assert_eq!(
-        attempts.map(|outcome| outcome.unwrap_err().kind),
-        ["sealed", "sealed", "sealed", "sealed", "sealed", "in_use"]
-    );
-    let deposit = ((5_000u64, key(ANN).viewing_key().deposit_memo(&[0; 32]), false),).to_bytes();
-    for (method, arguments) in [(smt_ledger::objects::INIT, pool.terms.to_arguments()), (4, deposit), (6, Vec::new())] {
+    assert_eq!(attempts.map(|outcome| outcome.unwrap_err().kind), ["not_owner"; 6]);
+    // The pool pays for its program itself, and keeps it.
+    shard.registry(RegistryMethod::RemoveProgram, &(program_hash().0,)).unwrap();
+    let deposit = ((5_000u64, memo(ANN, 0), false),).to_bytes();
+    for (method, arguments) in
+        [(smt_ledger::objects::INIT, pool.terms.to_arguments()), (4, deposit), (6, Vec::new()), (7, Vec::new())]
+    {
         let failure = shard.call(pool.address, method, arguments, TRANSFER_FUEL).unwrap_err();
         assert_eq!(failure.cause, smt_types::operation::Cause::UnknownMethod);
+    }
+    World { shard, pool }.deposit(ANN, 5_000).unwrap();
+}
+
+#[test]
+fn a_transfer_is_refused_from_its_minute_on() {
+    let [mut early, mut late] = [(); 2].map(|()| World::new(&[5_000]));
+    let transfer = prove_quickly(&early.draft(ANN, &withdraw(100)).unwrap());
+    let expires_ms = transfer.spend.expires_ms();
+    assert!((120_001..=180_000).contains(&(expires_ms - early.shard.now_ms())));
+
+    early.shard.wait_until(expires_ms - 1);
+    assert_eq!(early.status(&transfer), Status::Open);
+    early.submit(&transfer).unwrap();
+    assert!(matches!(early.status(&transfer), Status::Done(Some(_))), "what has run does not expire");
+
+    late.shard.wait_until(expires_ms);
+    assert_eq!(late.status(&transfer), Status::Expired);
+    assert_eq!(refusal(&mut late, &transfer), "expired");
+    let mut renewed = transfer;
+    renewed.spend.expires_min += 5;
+    assert_eq!(refusal(&mut late, &renewed), "bad_proof");
+    late.run(ANN, &exit()).unwrap();
+}
+
+#[test]
+fn a_call_that_outlasts_its_transfer_is_refused_at_once() {
+    let mut world = World::new(&[5_000]);
+    let transfer = prove_quickly(&world.draft(ANN, &withdraw(100)).unwrap());
+    let left_us = |world: &World| (transfer.spend.expires_ms() - world.shard.now_ms()) * 1_000;
+    world.shard.lifetime_us = left_us(&world) + 1;
+    assert_eq!(world.submit(&transfer).unwrap_err(), "expired");
+    world.shard.lifetime_us = left_us(&world);
+    world.submit(&transfer).unwrap();
+}
+
+#[test]
+fn a_transfer_expires_within_an_hour() {
+    let mut world = World::new(&[5_000]);
+    let spend = world.draft(ANN, &exit()).unwrap().spend;
+    let minute = spend.expires_min;
+    world.shard.wait_until(spend.expires_ms() - 1);
+    for (expires_min, kind) in [(minute + 60, "bad_transfer"), (u32::MAX, "bad_transfer"), (0, "expired")] {
+        assert_eq!(forged(&mut world, spend.clone(), |spend| spend.expires_min = expires_min), kind);
+    }
+    world.shard.wait_until(u64::from(minute + 1) * 60_000);
+    world.forge(&world.log(), Spend { expires_min: minute + 61, ..spend }).unwrap();
+}
+
+#[test]
+fn a_fee_below_the_price_of_storage_is_refused_except_for_an_exit() {
+    let mut world = World::new(&[50_000]);
+    let [payment, exit] = [send(BOB, 5), exit()].map(|order| prove_quickly(&world.draft(ANN, &order).unwrap()));
+    // The price doubles at 2,048 units.
+    let others = 2_047 - world.shard.objects().units_in_use();
+    world.shard.fund(SHOP, others);
+    world.deposit(BOB, 5_000).unwrap();
+    world.shard.fund(SHOP, others + 1);
+    assert_eq!(world.deposit(BOB, 5_000).unwrap_err(), "fee_too_low");
+    assert_eq!(refusal(&mut world, &payment), "fee_too_low");
+    world.submit(&exit).unwrap();
+    world.reprice(0);
+    world.deposit(BOB, 5_000).unwrap();
+    world.run(BOB, &send(ANN, 5)).unwrap();
+    assert_eq!(world.account(BOB).history.iter().map(|event| event.fees.0).collect::<Vec<_>>(), [30, 60, 90]);
+}
+
+#[test]
+fn an_absurd_price_of_storage_neither_panics_nor_mints() {
+    let mut world = World::new(&[5_000]);
+    let [payment, exit] = [withdraw(5), exit()].map(|order| world.draft(ANN, &order).unwrap().spend);
+    for doublings in [54, 55, 63, 64, 128, 255] {
+        assert_eq!(world.pay(1 << 50, &memo(BOB, doublings)).unwrap_err(), "too_little");
+        assert_eq!(forged(&mut world, payment.clone(), |spend| spend.doublings = doublings), "bad_transfer");
+    }
+    // Here the fees and the amount together would wrap around to 0.
+    let fee = u64::MAX.div_ceil(34);
+    let wrapping =
+        |spend: &mut Spend| (spend.doublings, withdrawal(spend).amount) = (255, 0u64.wrapping_sub(fee + GAS_FEE + FEE));
+    assert_eq!(forged(&mut world, payment, wrapping), "bad_transfer");
+
+    // A payer who can afford that fee loses it, and the pool buys the whole shard's storage without touching any note.
+    world.pay(fee + 1_000, &memo(BOB, 255)).unwrap();
+    assert_eq!((world.account(BOB).balance().0, world.head().shielded), (1_000, 6_000));
+    world.forge(&world.log(), Spend { doublings: 255, ..exit }).unwrap();
+    world.run(BOB, &crate::world::exit()).unwrap();
+    assert_eq!((world.shard.balance(SHOP), world.head().shielded), (6_000 - 2 * (GAS_FEE + FEE), 0));
+    world.shard.audit();
+
+    let mut free = World::with(Limits::DEVELOPMENT);
+    free.pay(7, &memo(ANN, 255)).unwrap();
+    assert_eq!(free.account(ANN).balance().0, 7);
+}
+
+#[test]
+fn a_double_spend_is_caught_wherever_its_row_has_split() {
+    let orders: [fn(u64) -> u64; 3] = [|number| number, |number| 139 - number, |number| number * 37 % 140];
+    for order in orders {
+        let mut world = World::new(&[1 << 50]);
+        let (log, mut spent) = (world.log(), Vec::new());
+        for pair in 0..70 {
+            let marks = [2 * pair, 2 * pair + 1].map(order);
+            world.forge(&log, world.longest(marks, false)).unwrap();
+            spent.extend(marks);
+            // The first split comes with the 33rd nullifier.
+            for old in spent.iter().filter(|_| [15, 16, 69].contains(&pair)) {
+                let marks = if old % 2 == 0 { [*old, 1_000] } else { [1_000, *old] };
+                let transfer = Transfer { spend: world.longest(marks, false), proof: Vec::new() };
+                assert_eq!(world.begin(&transfer).unwrap_err(), "spent", "{old} of {spent:?}");
+            }
+        }
+        let state = world.shard.objects().entries(&world.pool.address, &[], usize::MAX);
+        let rows = state.iter().filter(|(key, _)| key.starts_with(b"spent\0\x06"));
+        let rows: Vec<Vec<[u8; 32]>> = rows.map(|(_, row)| Data::from_bytes(row).unwrap()).collect();
+        assert!(rows.len() > 4 && rows.iter().all(|row| (16..=32).contains(&row.len())));
+        assert_eq!(rows.concat(), (0..140).map(mark).collect::<Vec<_>>());
     }
 }

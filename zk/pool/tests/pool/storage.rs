@@ -1,70 +1,92 @@
-//! A pool pays for its own growth, and a full one locks no money.
+//! A pool never uses more storage than it has booked, so a full one locks no money.
 
+use crate::shard::Shard;
 use crate::world::*;
-use smt_ledger::objects::row_cost;
-use smt_object::host;
-use smt_object::test::{Local, user};
-use smt_pool::{Data as _, Draft, HEAD_KEY, Head, Log, Order, Pool, TRANSFER, TRANSFER_FUEL, VerifyingKey};
-use smt_pool_program::{GROUPS_MAX, SPENDS_PER_PURCHASE};
-use smt_types::{Address, Amount, Digest, Limits};
+use smt_ledger::objects::{MAX_FUEL, units_for};
+use smt_object::test::user;
+use smt_pool::*;
+use smt_pool_program::{ENTRIES_PER_UNIT, ENTRY_BYTES, FIRST_BYTES, GROUPS_MAX};
+use smt_types::operation::MAX_ANSWER_BYTES;
 
-#[test]
-fn every_note_leaves_a_full_pool_by_itself() {
-    let mut world = World::with(Limits::PUBLIC, 0);
-    let users: Vec<u8> = (1..100).take_while(|user| world.deposit(*user, 1 << 40).is_ok()).collect();
-    assert!((20..50).contains(&users.len()), "{users:?}");
-    assert_eq!(world.run(ANN, &send(BOB, 5)).unwrap_err(), "state_full");
-    assert_eq!(world.run(ANN, &withdraw(5)).unwrap_err(), "state_full");
-    let used = |world: &World| world.shard.objects().usage(&world.pool.address).bytes();
-    let gas = world.gas();
-    for user in &users {
-        let (before, transfer) = (used(&world), prove_quickly(&world.draft(*user, &exit()).unwrap()));
-        world.shard.begin_call(world.pool.address, TRANSFER, transfer.to_arguments(), TRANSFER_FUEL).unwrap();
-        // The ledger admits any call that does not grow. The margin is for the longer numbers of a large pool.
-        assert!(used(&world) + row_cost(0, 40) - row_cost(0, 0) <= before);
-        // Nor does the reply to a purchase of gas grow.
-        let during = used(&world);
-        world.shard.settle();
-        assert!(used(&world) <= during);
-    }
-    assert!(world.gas() > gas, "the exits have bought more gas than they have used");
-    assert_eq!(world.shard.balance(world.pool.address), users.len() as u64 % SPENDS_PER_PURCHASE * GAS_FEE);
-    assert_eq!(world.shard.balance(SHOP), users.len() as u64 * ((1 << 40) - GAS_FEE - FEE));
+/// A pool with so many units for entries, in a shard that has none for sale.
+fn confined(units: u32) -> World {
+    let mut world = World::of(Shard::new(small_shard()), units_for(FIRST_BYTES) + units);
+    world.sell_out();
+    world
 }
 
 #[test]
-fn the_recommended_fee_pays_for_growth_at_twice_the_price() {
-    let prices = Limits::PUBLIC.prices.unwrap();
-    let fee = smt_pool::storage_fee(Amount(prices.unit_price.0 / 2), prices.fee);
-    let mut world = World::with(Limits::PUBLIC, fee.0);
-    world.shard.fund(world.pool.address, 3);
-    world.deposit(ANN, 1 << 50).unwrap();
-    let longest = Order::Withdraw { payee: SHOP, amount: Amount(1 << 32), memo: "é".repeat(32) };
-    let (log, mut spend) = (world.log(), world.draft(ANN, &longest).unwrap().spend);
-    for number in 0..400u32 {
-        spend.nullifiers.iter_mut().for_each(|mark| mark[28..].copy_from_slice(&number.to_be_bytes()));
-        world.submit(&smt_pool::insecure::forge(&world.pool, &log, spend.clone())).unwrap();
+fn every_note_leaves_a_full_pool_by_itself() {
+    let mut world = confined(1);
+    let users: Vec<u8> = (1..100).take_while(|user| world.deposit(*user, 1 << 40).is_ok()).collect();
+    assert_eq!(users.len() as u64, ENTRIES_PER_UNIT);
+    assert_eq!(world.deposit(ANN, 1 << 40).unwrap_err(), "state_full");
+    assert_eq!(world.run(ANN, &send(BOB, 5)).unwrap_err(), "state_full");
+    assert_eq!(world.run(ANN, &withdraw(5)).unwrap_err(), "state_full");
+    let gas = world.gas();
+    users.iter().for_each(|user| world.run(*user, &exit()).unwrap());
+    assert!(world.gas() > gas, "the exits have bought more gas than they have used");
+    let each = (1 << 40) - world.pool.storage_fee().0 - GAS_FEE - FEE;
+    assert_eq!((world.shard.balance(SHOP), world.head().shielded), (users.len() as u64 * each, 0));
+}
+
+#[test]
+fn the_longest_transfers_and_an_exit_for_each_fit_into_what_they_have_booked() {
+    let mut world = confined(8);
+    world.deposit(ANN, 1 << 58).unwrap();
+    // Fees of the greatest length. Rising nullifiers leave each row that splits half empty for ever.
+    world.pool.doublings = 32;
+    let (log, before, count) = (world.log(), world.used(), 8 * ENTRIES_PER_UNIT - 1);
+    for number in 0..count {
+        world.forge(&log, world.longest([2 * number, 2 * number + 1], true)).unwrap();
     }
-    assert_eq!(world.log().entries().len(), 401, "whole pages of the longest entries fit the fuel of a getter");
+    assert_eq!(world.forge(&log, world.longest([9_000, 9_001], true)).unwrap_err(), "state_full");
+    world.shard.settle();
+    let full = world.used();
+    for number in count..2 * count {
+        world.forge(&log, world.longest([2 * number, 2 * number + 1], false)).unwrap();
+    }
+    world.shard.settle();
+    let [transfer, exit] = [full - before, world.used() - full].map(|bytes| bytes.div_ceil(count));
+    println!("the longest transfer takes {transfer} bytes, and the longest exit {exit}");
+    // In a large pool, the anchor, the payment's number and an exit's fees are longer.
+    let longer = (2 * (4 + 8) + 8) * 3 / 2;
+    assert!(transfer + exit + longer <= ENTRY_BYTES);
+
+    let page = world.shard.objects().query(&world.pool.address, ENTRIES, &(8u32,).to_bytes(), 0, None).unwrap();
+    let answer = page.outcome.unwrap();
+    println!("a page of the longest entries has {} bytes and takes {} fuel", answer.len(), page.fuel);
+    assert_eq!(Vec::<Entry>::from_bytes(&answer).unwrap().len(), 96);
+    assert!(answer.len() < MAX_ANSWER_BYTES / 2 && page.fuel < MAX_FUEL / 2);
+    world.check_payments(&world.log());
+}
+
+#[test]
+fn the_first_bytes_hold_the_program_the_fixed_rows_and_two_pending_purchases() {
+    let mut world = World::new(&[1 << 50]);
+    let (log, empty) = (world.log(), world.used());
+    for number in 0..ENTRIES_PER_UNIT {
+        world.forge(&log, world.longest([2 * number, 2 * number + 1], true)).unwrap();
+    }
+    assert_eq!(world.shard.objects().pending_messages(&world.pool.address).count(), 2);
+    let pending = world.shard.objects().usage(&world.pool.address).messages;
+    println!("a pool with one deposit takes {empty} bytes, and two purchases {pending}");
+    // The margin is for the first row of nullifiers, which is not half full yet.
+    assert!(empty + pending + 4_096 <= FIRST_BYTES);
 }
 
 /// No test can fill the tree, so this one runs the program natively and sets its counter.
 #[test]
 fn a_full_tree_takes_no_note_and_still_allows_exits() {
-    let terms = smt_pool::terms(&Digest::ZERO, &VerifyingKey::development(), Amount::ZERO);
-    let mut local = Local::<smt_pool_program::Pool>::create(user(1), (terms.clone(),)).unwrap();
-    let pool = Pool { address: Address(local.address().0), terms, fee: Amount::ZERO };
-    let memo = key(ANN).viewing_key().deposit_memo(&[0; 32]);
-    local.pay(user(1), 500, &memo).unwrap();
-    let log = local.get(|pool| Log::new(pool.entries(0), &pool.head())).unwrap();
-    let head = Head { groups: GROUPS_MAX - 1, ..local.get(|pool| pool.head()) };
-    local.by(user(1), |_| host::write(HEAD_KEY, &head.to_bytes()));
-    local.pay(user(1), 1, &memo).unwrap();
-    assert_eq!(local.pay(user(1), 1, &memo).unwrap_err().kind, "tree_full");
-    let account = log.scan(&key(ANN).viewing_key());
-    let [payment, exit] =
-        [send(BOB, 5), exit()].map(|order| Draft::new(&pool, &log, &key(ANN), &account, &order).unwrap());
-    assert_eq!(local.by(user(2), |pool| pool.transfer(prove_quickly(&payment))).unwrap_err().kind, "tree_full");
-    local.by(user(2), |pool| pool.transfer(prove_quickly(&exit))).unwrap();
-    assert_eq!(local.paid(), [(smt_object::Address(SHOP.0), 500)]);
+    let world = World::new(&[500, 600, 700]);
+    let (mut local, pool) = world.to_local(&Head { groups: GROUPS_MAX, ..world.head() });
+    assert_eq!(local.pay(user(1), 500, &memo(ANN, 0)).unwrap_err().kind, "tree_full");
+    let mut run = |order: Order| {
+        let log = local.get(|pool| Log::new(pool.entries(0), &pool.head())).unwrap();
+        let draft = Draft::new(&pool, &log, &key(ANN), &log.scan(&key(ANN).viewing_key()), &order, local.now());
+        local.by(user(2), |pool| pool.transfer(prove_quickly(&draft.unwrap()))).map_err(|refusal| refusal.kind)
+    };
+    assert_eq!(run(send(BOB, 5)).unwrap_err(), "tree_full");
+    assert_eq!([exit(), exit()].map(run), [Ok(()), Ok(())]);
+    assert_eq!(local.paid(), [1_300, 500].map(|amount| (smt_object::Address(SHOP.0), amount - GAS_FEE - FEE)));
 }

@@ -6,11 +6,14 @@
 //!    built-in keys of development networks, under which **anybody can forge**.
 //! 2. [`smt_check`] returns 1 if the file holds, and 0 if not. The caller must have taken the keys from the genesis file with that hash.
 //! 3. [`smt_output`] and [`smt_output_length`] say where the answer is, in UTF-8: what was shown, as JSON, or why nothing was.
+//!    That reason is a sentence, unless the file's dates are too far apart: then it is JSON with `time_us`, `oldest_us` and `max_us`.
 //!
 //! The module asks its host for nothing: it has no imports, no clock and no randomness.
 #![allow(unsafe_code, reason = "names of exported functions count as unsafe; there is no other unsafe code")]
 
-use smt_verify::{Account, CIRCUITS, KEY_BYTES, ObjectEntry, Payment, Shown, State, Verified, VerifyingKey};
+use smt_verify::{
+    Account, CIRCUITS, KEY_BYTES, MaxGap, ObjectEntry, Payment, Refused, Shown, State, Verified, VerifyingKey,
+};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// Question, then answer.
@@ -28,7 +31,7 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// What was shown. Numbers are texts: JavaScript's end at 2^53. `time_us` is the file's date.
+/// What was shown. Numbers are texts: JavaScript's end at 2^53. `time_us` and `oldest_us` are the file's dates.
 fn json(state: &State, time_us: u64, is_forgeable: bool, shown: Option<&Shown>) -> String {
     let path = match shown {
         None => String::new(),
@@ -52,17 +55,18 @@ fn json(state: &State, time_us: u64, is_forgeable: bool, shown: Option<&Shown>) 
         }
     };
     format!(
-        r#"{{"epochs":"{}","time_us":"{time_us}","forgeable":{is_forgeable},"supply":"{}","global_root":"{}"{path}}}"#,
+        r#"{{"epochs":"{}","time_us":"{time_us}","oldest_us":"{}","forgeable":{is_forgeable},"supply":"{}","global_root":"{}"{path}}}"#,
         state.epochs,
+        state.oldest_us,
         state.supply,
         hex(&state.global_root)
     )
 }
 
-fn answer(question: &[u8]) -> Result<String, String> {
+fn answer(question: &[u8], max_gap: MaxGap) -> Result<String, String> {
     let (genesis, rest) = question.split_first_chunk::<32>().ok_or("the question has no genesis hash")?;
     let (verified, is_forgeable) = match rest {
-        [0, file @ ..] => (smt_verify::verify_development(file, genesis), true),
+        [0, file @ ..] => (smt_verify::verify_development_within(file, genesis, max_gap), true),
         [count @ (1 | 2), rest @ ..] => {
             let cut_short = "the question's keys are cut short";
             let (keys, rest) = rest.split_at_checked(KEY_BYTES.saturating_mul(usize::from(*count))).ok_or(cut_short)?;
@@ -74,12 +78,17 @@ fn answer(question: &[u8]) -> Result<String, String> {
                 .collect::<Result<Vec<_>, _>>()
                 .map_err(|error| format!("the verifying key is refused: {error}"))?;
             let top = read.pop().ok_or(cut_short)?;
-            (smt_verify::verify_under(&top, hash, file, genesis), keys.iter().any(has_public_alpha))
+            (smt_verify::verify_under_within(&top, hash, file, genesis, max_gap), keys.iter().any(has_public_alpha))
         }
         _ => return Err("the question names no key".to_owned()),
     };
-    let Verified { state, time_us, path } = verified.map_err(|refused| refused.to_string())?;
+    let Verified { state, time_us, path } = verified.map_err(reason)?;
     Ok(json(&state, time_us, is_forgeable, path.as_ref().map(|path| &path.shown)))
+}
+
+fn reason(refused: Refused) -> String {
+    let Refused::Gap { time_us, oldest_us, max_us } = refused else { return refused.to_string() };
+    format!(r#"{{"time_us":"{time_us}","oldest_us":"{oldest_us}","max_us":"{max_us}"}}"#)
 }
 
 /// Whether a key begins with the alpha of the built-in keys, whose secret everybody knows.
@@ -100,9 +109,12 @@ pub extern "C" fn smt_input(length: usize) -> usize {
 }
 
 /// Checks the question: 1 if the file holds, 0 if not. Cost: some 20 ms in Node.
+///
+/// `max_gap_us` limits the gap between the file's dates. With 0 the limit is [`MaxGap::Usual`] for epochs of `epoch_ms`, which may be 0 too.
 #[unsafe(no_mangle)]
-pub extern "C" fn smt_check() -> u32 {
-    let answer = answer(&lock(&INPUT));
+pub extern "C" fn smt_check(epoch_ms: u32, max_gap_us: u64) -> u32 {
+    let max_gap = if max_gap_us == 0 { MaxGap::Usual { epoch_ms } } else { MaxGap::Micros(max_gap_us) };
+    let answer = answer(&lock(&INPUT), max_gap);
     let holds = answer.is_ok();
     *lock(&OUTPUT) = answer.unwrap_or_else(|why| why);
     holds.into()
@@ -131,6 +143,7 @@ mod tests {
     #[test]
     fn a_question_is_answered_with_what_was_shown_or_why_nothing_was() {
         let genesis = &PROOF_FILE[33..65];
+        let answer = |question: &[u8]| answer(question, MaxGap::DEFAULT);
         let shown = answer(&[genesis, &[0], PROOF_FILE].concat()).unwrap();
         assert!(shown.starts_with(r#"{"epochs":"0","time_us":"0","#), "{shown}");
         assert_eq!(
@@ -141,16 +154,22 @@ mod tests {
         let account = Account { address: [0xab; 32], epoch: 7, entry: Some((5, 2)) };
         let state = smt_verify::ProofFile::from_bytes(PROOF_FILE).unwrap().state;
         let text = json(&state, 9, true, Some(&Shown::Account(account)));
-        assert!(text.contains(r#""time_us":"9","#), "{text}");
+        assert!(text.contains(r#""time_us":"9","oldest_us":"0","#), "{text}");
         let end = r#"","epoch":"7","exists":true,"balance":"5","next_seq":"2"}}"#;
         assert!(text.ends_with(&format!(r#","account":{{"address":"{}{end}"#, "ab".repeat(32))), "{text}");
+    }
+
+    #[test]
+    fn a_gap_is_refused_with_both_dates() {
+        let gap = Refused::Gap { time_us: 9, oldest_us: 2, max_us: 5 };
+        assert_eq!(reason(gap), r#"{"time_us":"9","oldest_us":"2","max_us":"5"}"#);
     }
 
     #[test]
     fn a_question_longer_than_any_is_refused() {
         assert_eq!(smt_input(INPUT_MAX + 1), 0);
         assert_ne!(smt_input(INPUT_MAX), 0);
-        assert_eq!(smt_check(), 0);
+        assert_eq!(smt_check(0, 0), 0);
         assert_ne!(smt_output_length(), 0);
     }
 }

@@ -142,7 +142,7 @@ fn a_call_costs_only_its_payer_and_waits_for_nothing_but_gas() {
         (market.offer_call(CAT, object, BURN, &NONE), market.shortage(CAT, object)),
         (None, Some(Shortage::CallerEmpty))
     );
-    let attempt = Attempt { object, caller: key(BOB), method: BURN, arguments: &[0x80], fuel: MAX_FUEL };
+    let attempt = Attempt { object, caller: key(BOB), method: BURN, arguments: &[0x80], fuel: MAX_FUEL, expires_us: 0 };
     let expected = market.world.live.simulate(attempt, 0).unwrap().gas;
     let own = market.offer_call(BOB, object, BURN, &NONE).unwrap().notes.gas;
     assert_eq!([object, key(BOB)].map(|holder| market.left(holder)), [4 * CALL_GAS - ran.notes.gas, LEAST_GAS - own]);
