@@ -13,6 +13,9 @@ import { call } from "./nodes.js";
 import { nodeAt, sweep } from "./sweep.js";
 import { open, openWallet, pinGenesis } from "./tab.js";
 
+/** Only steps that wait for the prover get so long, so that a page which is stuck fails soon. */
+const FOR_A_PROOF = { timeout: 900_000 };
+
 const skipProofs = !circuits && "SMT_CIRCUITS names no folder with circuits";
 
 test("what objects take, pay, refuse and keep is proven, with fees and deposits, across shards and a kill", { skip: skip || skipBrowser || skipCompiler || skipProofs }, async () => {
@@ -26,7 +29,7 @@ test("what objects take, pay, refuse and keep is proven, with fees and deposits,
   writeFileSync(owner[1]!, network.seed, { mode: 0o600 });
   const connect = (url: string) => new Connection(url, { WebSocket: WebSocket as unknown as typeof globalThis.WebSocket });
   await open(network.urls[0]!, async (tab) => {
-    tab.setDefaultTimeout(900_000);
+    tab.setDefaultTimeout(120_000);
     await pinGenesis(tab);
     await openWallet(tab);
     const player = (await tab.textContent("#address"))!;
@@ -34,11 +37,11 @@ test("what objects take, pay, refuse and keep is proven, with fees and deposits,
     const far = addressBytes(player)[0]! < 128 ? -1 : 0;
     const elsewhere = network.urls.at(far)!;
     const cup = await publish("tournament", elsewhere, ...owner, "--yes");
-    const pay = async (payee: string, amount: string) => {
+    const pay = async (payee: string, amount: string, outcome: string) => {
       await tab.fill("[name=payee]", payee);
       await tab.fill("[name=amount]", amount);
       await tab.click("form button:text-is('Pay')");
-      await tab.waitForFunction(() => document.querySelector<HTMLInputElement>("[name=payee]")!.value === "");
+      await tab.locator("form", { hasText: outcome }).waitFor();
     };
 
     // This program refuses the first amount, and runs out of fuel with the second. Its upgrade counts ten steps.
@@ -49,8 +52,8 @@ test("what objects take, pay, refuse and keep is proven, with fees and deposits,
     // It pays half of each back first, so the other half has to cover the fee.
     const fee = BigInt((await connection.info()).limits!.prices!.fee);
     assert.equal(fee, 1000n);
-    await pay(trader, "4101");
-    await pay(trader, "4103");
+    await pay(trader, "4101", "on_request");
+    await pay(trader, "4103", "out_of_fuel");
     const earlier = (await tab.getAttribute("text=See its way", "href"))!;
     await tab.locator("tr", { hasText: /returned.*\+4\D103/ }).waitFor();
     assert.deepEqual(failures, ["on_request", "out_of_fuel"]);
@@ -58,10 +61,10 @@ test("what objects take, pay, refuse and keep is proven, with fees and deposits,
     await command("object", "publish", `${FIXTURES}/trader`, "--upgrade", trader, "--yes", "--rpc", elsewhere, ...owner);
 
     await command("object", "call", cup, "announce", String(250n + fee), String(Date.now() + 10_000), "--rpc", elsewhere, ...owner);
-    await pay(cup, String(250n + fee));
+    await pay(cup, String(250n + fee), "the object has accepted it");
     await tab.click("text=See its way");
     await tab.locator(".steps .done", { hasText: "credited" }).waitFor();
-    await tab.locator(".steps .done", { hasText: "proven" }).waitFor();
+    await tab.locator(".steps .done", { hasText: "proven" }).waitFor(FOR_A_PROOF);
     await tab.locator(".good", { hasText: "checked the proof: the payer has signed this payment" }).waitFor();
 
     // No change to the payment's proof gives a false green, nor does the proof of another payment.
@@ -82,11 +85,11 @@ test("what objects take, pay, refuse and keep is proven, with fees and deposits,
     await tab.goto(network.urls[0]!);
     await pinGenesis(tab);
     await tab.goto(`${network.urls[0]}#/account/${player}`);
-    await tab.locator("tr", { hasText: /by an object.*\+250.*proven.*first prize/ }).waitFor();
+    await tab.locator("tr", { hasText: /by an object.*\+250.*proven.*first prize/ }).waitFor(FOR_A_PROOF);
     // Neither has any money left, and so neither has an account.
     for (const object of [cup, trader]) {
       await tab.goto(`${network.urls[0]}#/account/${object}`);
-      await tab.locator("main", { hasText: object }).locator(".good", { hasText: /it did not exist/ }).waitFor();
+      await tab.locator("main", { hasText: object }).locator(".good", { hasText: /it did not exist/ }).waitFor(FOR_A_PROOF);
     }
 
     // Entries of an object under the same proof, once this replica has it.
