@@ -119,9 +119,11 @@ def new_wallet(folder):
 def network_of_value(folder, owner, key):
     """Runs three replicas, with all money in one account and this key for the pool. Yields an endpoint and the genesis hash."""
     operators = ["ada", "bob", "eve"]
-    addresses = (f"{HOST}:{port}" for port in launcher.reserve_ports(2 * len(operators)))
-    for name in operators:
-        run(folder, f"genesis operator {name} --address {next(addresses)} --seats 1")
+    # Each replica serves JSON-RPC on the port after that of its address.
+    ports = launcher.reserve_ports(2 * len(operators))
+    url = f"http://{HOST}:{ports[1]}"
+    for name, port in zip(operators, ports[::2]):
+        run(folder, f"genesis operator {name} --address {HOST}:{port} --seats 1")
     (folder / "net.toml").write_text(f"""
         name = "net"
         kind = "value"
@@ -135,12 +137,11 @@ def network_of_value(folder, owner, key):
     genesis = re.search("genesis +([0-9a-f]{64})", run(folder, "genesis build net.toml --out net"))[1]
     with contextlib.ExitStack() as replicas:
         for keys in (folder / "keys").glob("*.key"):
-            rpc = next(addresses)
             run(folder, f"init --first-start --state {keys.stem}")
-            line = f"run --genesis net/genesis.bin --address-book net/network.toml --keys keys/{keys.name} --state {keys.stem} --rpc {rpc} --log warn"
+            line = f"run --genesis net/genesis.bin --address-book net/network.toml --keys keys/{keys.name} --state {keys.stem} --log warn"
             replicas.enter_context(launcher.start(*line.split(), cwd=folder, stdout=subprocess.DEVNULL))
-        launcher.wait_until_ready(f"http://{rpc}")
-        yield f"http://{rpc}", genesis
+        launcher.wait_until_ready(url)
+        yield url, genesis
 
 
 def pool_key(folder):
