@@ -7,12 +7,13 @@ import json
 import queue
 import sys
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import sampler_client as generated
 from sampler_client import Sample, Sampler
-from smt_client import Connection, Key, SmtError, Wallet, rows
+from smt_client import Connection, Key, Payout, SmtError, Wallet, rows
 
 MIXTURE = generated.Mixture(
     wide=(1, 2**128 - 1, -(2**64), -(2**127)),
@@ -50,6 +51,10 @@ def paid(payment):
     if isinstance(payment, SmtError):
         return {"fails": payment.kind}
     return verified(payment) | {"receipt": payment.receipt.hex(), "key": payment.idempotency_key, "replayed": payment.replayed}
+
+
+def payouts(lines):
+    return [Payout(payee=payee, amount=amount, memo=memo, idempotency_key=key) for payee, amount, memo, key in lines]
 
 
 def listed(payment):
@@ -220,6 +225,19 @@ class Runner:
                 return wallet.balance()
             case "pay", payee, amount, memo, wait, key:
                 return paid(wallet.pay(payee, amount, memo, wait, idempotency_key=key, idempotency_period=self.period, timeout=timeout))
+            case "pay many", lines:
+                return [paid(result) for result in wallet.pay_many(payouts(lines), idempotency_period=self.period, timeout=timeout)]
+            case "time many", lines:
+                many, start = payouts(lines), time.perf_counter()
+                for result in wallet.pay_many(many):
+                    if isinstance(result, SmtError):
+                        raise result
+                return 1000 * (time.perf_counter() - start)
+            case "time each", lines:
+                start = time.perf_counter()
+                for payee, amount, memo, key in lines:
+                    wallet.pay(payee, amount, memo, idempotency_key=key)
+                return 1000 * (time.perf_counter() - start)
             case "buy", item, amount, key:
                 return self.sampler.buy(item, pay=amount or 0, idempotency_key=key, timeout=timeout)
             case "pay out", payee, amount:

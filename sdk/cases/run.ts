@@ -76,6 +76,9 @@ const made = (payment: Payment) => ({ ...verified(payment), receipt: payment.rec
 const pay = (wallet: Wallet, payee: string, amount: number, memo: string, wait: Stage | null, key: string | null) =>
   wallet.pay(payee, BigInt(amount), { memo, wait: wait ?? undefined, idempotencyKey: key ?? undefined, idempotencyPeriod, timeout }).then(made);
 
+type Line = [payee: string, amount: number, memo: string, key: string];
+const payouts = (lines: Line[]) => lines.map(([payee, amount, memo, idempotencyKey]) => ({ payee, amount: BigInt(amount), memo, idempotencyKey }));
+
 const verbs: Record<string, (...values: any[]) => unknown> = {
   connect: (given: Settings) => {
     connection?.close();
@@ -179,6 +182,18 @@ const verbs: Record<string, (...values: any[]) => unknown> = {
   faucet: (amount) => wallet.faucet(BigInt(amount)),
   balance: () => wallet.balance(),
   pay: (payee, amount, memo, wait, key) => pay(wallet, payee, amount, memo, wait, key),
+  "pay many": async (lines) =>
+    (await wallet.payMany(payouts(lines), { idempotencyPeriod, timeout })).map(({ payment, error }) => (error ? { fails: error.kind } : made(payment))),
+  "time many": async (lines) => {
+    const [many, start] = [payouts(lines), performance.now()];
+    for (const { error } of await wallet.payMany(many)) if (error) throw error;
+    return performance.now() - start;
+  },
+  "time each": async (lines) => {
+    const [many, start] = [payouts(lines), performance.now()];
+    for (const { payee, amount, ...options } of many) await wallet.pay(payee, amount, options);
+    return performance.now() - start;
+  },
   buy: (item, amount, key) => sampler.buy(BigInt(item), { pay: amount === null ? undefined : BigInt(amount), idempotencyKey: key ?? undefined, timeout }),
   "pay out": (payee, amount) => sampler.payOut(payee, BigInt(amount)),
   "pay together": (count, payee, amount, memo, key) => together(count, () => pay(newWallet(), payee, amount, memo, "final", key)),

@@ -82,7 +82,7 @@ impl Endpoint for Printable {
         Box::pin(async move {
             let mut reply = self.0.ask(query).await.map_err(printable);
             // A proxy may answer with a page of its own, and still have passed the payment on.
-            if let (Query::Submit(..) | Query::Outcome(..), Err(error)) = (query, &mut reply) {
+            if let (Query::Submit(..) | Query::SubmitAll(..) | Query::Outcome(..), Err(error)) = (query, &mut reply) {
                 error.retryable |= error.is(&["not_a_node"]);
             }
             reply

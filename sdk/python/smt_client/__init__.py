@@ -16,7 +16,7 @@ from .network import Network
 from .object import AsyncAnswer, AsyncSharedObject
 from .operation import Emitted, Event, Operation, Sent
 from .page import PageRange, async_rows, rows
-from .payment import Payment, Refusal
+from .payment import Payment, Payout, Refusal
 from .presence import AsyncPresence, AsyncPresenceSession
 from .stream import AsyncStream, Failed
 from .wallet import AsyncWallet, OpenPayment, WaitFor
@@ -45,6 +45,7 @@ __all__ = [
     "Operation",
     "PageRange",
     "Payment",
+    "Payout",
     "Presence",
     "PresenceSession",
     "Refusal",

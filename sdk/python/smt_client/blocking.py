@@ -149,6 +149,7 @@ class Wallet:
     fee = _blocking(AsyncWallet.fee)
     payable = _blocking(AsyncWallet.payable)
     pay = _blocking(AsyncWallet.pay)
+    pay_many = _blocking(AsyncWallet.pay_many)
     buy_gas = _blocking(AsyncWallet.buy_gas)
     buy_storage = _blocking(AsyncWallet.buy_storage)
     open_payments = _blocking(AsyncWallet.open_payments)

@@ -21,6 +21,9 @@ MEMBER_BYTES = 192
 #: A replica's index, its ed25519 signature, and the digest that it has signed.
 Vote: TypeAlias = tuple[int, bytes, bytes]
 
+#: The receipts of one batch share their signatures.
+_has_signed = functools.lru_cache(256)(is_signed)
+
 
 @dataclass(frozen=True)
 class Header:
@@ -69,7 +72,7 @@ class Committee:
         need(len(votes) == (2 if size == 3 else 2 * size // 3 + 1), "not a quorum has signed")
         need(signers == sorted(set(signers)) and signers[-1] < size, "its signers are out of order")
         for replica, signature, signed in votes:
-            need(is_signed(self.members[replica][:32], signed, signature), f"replica {replica} has not signed")
+            need(_has_signed(self.members[replica][:32], signed, signature), f"replica {replica} has not signed")
 
     def check_header(self, header: Header, signatures: Sequence[tuple[int, bytes]]) -> None:
         need(header.home == self.home and header.epoch >= self.since, "a header is of another shard or time")

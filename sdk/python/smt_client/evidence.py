@@ -11,7 +11,7 @@ from .codec import Reader, Unproven, need
 from .committee import HAND_OVERS_MAX, HandOver, Header
 from .endpoints import Endpoints
 from .error import SmtError, bad_reply
-from .journal import Store
+from .journal import Entry, Store
 from .key import Address, address_bytes, address_text, digest
 from .network import Network
 from .payment import Payment
@@ -21,11 +21,9 @@ from .reply import Reply, unhex
 _OUTCOME_WAIT_MS = 8000
 
 
-async def receipt(endpoints: Endpoints, network: Network, id: str, reply: Reply | None = None) -> Payment:
-    """The payment with exactly this id. Its receipt is fetched unless `reply` has it."""
-    if reply is None or not reply.has("receipt"):
-        reply = await endpoints.ask("smt_getReceipt", id=id)
-    shown = reply.hex("receipt")
+async def receipt(endpoints: Endpoints, network: Network, id: str) -> Payment:
+    """The payment with exactly this id."""
+    shown = (await endpoints.ask("smt_getReceipt", id=id)).hex("receipt")
     try:
         payment = network.verify_receipt(shown)
     except SmtError as error:
@@ -80,8 +78,12 @@ class Evidence:
             raise SmtError("store", f"the journal has a hand-over that does not verify: {error}") from None
         self._stored = len(stored)
 
-    async def receipt(self, id: bytes, reply: Reply | None = None) -> Payment:
-        payment = await receipt(self._endpoints, self._network, id.hex(), reply)
+    async def receipt(self, entry: Entry, reply: Reply | None = None) -> Payment:
+        """An entry's final payment. Its receipt is fetched unless `reply` has it."""
+        if reply is None or not reply.has("receipt"):
+            reply = await self._endpoints.ask("smt_getReceipt", id=entry.record.id.hex())
+        with _from_endpoint():
+            payment = self._network.verify_own(reply.hex("receipt"), entry.signed)
         await self._remember()
         return payment
 

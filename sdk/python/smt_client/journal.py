@@ -27,6 +27,8 @@ from .payment import Record
 #: How long another process may keep the database.
 _BUSY_SECONDS = 10
 _POLL_SECONDS = 0.01
+#: Old versions of SQLite allow a statement 999 values.
+_KEYS_PER_QUERY = 900
 _VERSION = 1
 _SCHEMA = (
     # `seq` is big endian, because SQLite's integers are signed. `outcome` is a verified receipt, or empty for a payment proven void.
@@ -42,6 +44,7 @@ _SCHEMA = (
 _REPLIES = "CREATE TABLE IF NOT EXISTS replies (payment BLOB PRIMARY KEY, receipt BLOB NOT NULL)"
 #: What searches for idempotency keys have proven about each account's seqs. A journal may lack this table too.
 _SEARCHED = "CREATE TABLE IF NOT EXISTS searched (payer BLOB PRIMARY KEY, spans TEXT NOT NULL)"
+_INTO_PAYMENTS = "INTO payments (payer, seq, signed, idempotency_key, outcome) VALUES (?, ?, ?, ?, ?)"
 #: The outcome of a payment whose seq something else has taken.
 VOID = b""
 
@@ -98,21 +101,41 @@ class Store:
         """The payment with the highest seq."""
         return next(iter(await self._entries("WHERE payer = ? ORDER BY seq DESC LIMIT 1", payer)), None)
 
-    async def by_key(self, payer: bytes, idempotency_key: str) -> Entry | None:
-        return next(iter(await self._entries("WHERE payer = ? AND idempotency_key = ?", payer, idempotency_key)), None)
+    async def unsettled(self, payer: bytes) -> list[Entry]:
+        """The payments after the last one with an outcome, by seq. Only they can be waiting for their seqs."""
+        settled = "SELECT seq FROM payments WHERE payer = ? AND outcome IS NOT NULL ORDER BY seq DESC LIMIT 1"
+        return await self._entries(f"WHERE payer = ? AND seq > coalesce(({settled}), x'') ORDER BY seq", payer, payer)
+
+    async def by_keys(self, payer: bytes, keys: Sequence[str]) -> list[Entry]:
+        """The payments that have one of these idempotency keys."""
+        found = []
+        for at in range(0, len(keys), _KEYS_PER_QUERY):
+            part = keys[at : at + _KEYS_PER_QUERY]
+            found += await self._entries(f"WHERE payer = ? AND idempotency_key IN ({', '.join('?' * len(part))})", payer, *part)
+        return found
 
     async def open_payments(self, payer: bytes) -> list[Entry]:
         """Those whose outcome no caller has received, by seq."""
         return await self._entries("INDEXED BY open_payments WHERE payer = ? AND reported = 0 ORDER BY seq", payer)
 
-    async def record(self, entry: Entry) -> bool:
-        """Stores a payment durably. Returns False if its seq or its idempotency key is taken."""
-        sql = "INSERT OR IGNORE INTO payments (payer, seq, signed, idempotency_key, outcome) VALUES (?, ?, ?, ?, ?)"
-        return await self._change(sql, *_place(entry), entry.signed, entry.idempotency_key, entry.outcome)
+    async def record(self, entries: Sequence[Entry]) -> bool:
+        """Stores payments durably. If the seq or the idempotency key of one is taken, it stores none and returns False."""
+        try:
+            await self._change_each(f"INSERT {_INTO_PAYMENTS}", [_row(entry) for entry in entries])
+        except SmtError as error:
+            if not isinstance(error.__cause__, sqlite3.IntegrityError):
+                raise
+            return False
+        return True
 
-    async def free_key(self, entry: Entry) -> None:
-        """Closes a void payment, and lets another one have its idempotency key."""
-        await self._change("UPDATE payments SET idempotency_key = NULL, reported = 1 WHERE payer = ? AND seq = ?", *_place(entry))
+    async def adopt(self, entries: Sequence[Entry]) -> None:
+        """Stores payments of other devices, except those whose seq this journal has lost to them."""
+        await self._change_each(f"INSERT OR IGNORE {_INTO_PAYMENTS}", [_row(entry) for entry in entries])
+
+    async def free_keys(self, entries: Sequence[Entry]) -> None:
+        """Closes void payments, and lets others have their idempotency keys."""
+        sql = "UPDATE payments SET idempotency_key = NULL, reported = 1 WHERE payer = ? AND seq = ?"
+        await self._change_each(sql, [_place(entry) for entry in entries])
 
     async def paid_before(self, payer: bytes, end: int, limit: int) -> list[bytes]:
         """The receipts of consecutive seqs, from `end - 1` downwards."""
@@ -130,14 +153,14 @@ class Store:
     async def keep_searched(self, payer: bytes, spans: str) -> None:
         await self._change("INSERT OR REPLACE INTO searched VALUES (?, ?)", payer, spans)
 
-    async def settle(self, entry: Entry, outcome: bytes) -> None:
+    async def settle(self, outcomes: Sequence[tuple[Entry, bytes]]) -> None:
         sql = "UPDATE payments SET outcome = ? WHERE payer = ? AND seq = ? AND signed = ? AND outcome IS NULL"
-        await self._change(sql, outcome, *_place(entry), entry.signed)
+        await self._change_each(sql, [(outcome, *_place(entry), entry.signed) for entry, outcome in outcomes])
 
-    async def report(self, entry: Entry, outcome: bytes) -> bool:
-        """Notes that a caller gets this outcome now. Returns whether it is the first."""
+    async def report(self, outcomes: Sequence[tuple[Entry, bytes]]) -> list[bool]:
+        """Notes that a caller gets these outcomes now. Returns for each whether it is the first."""
         sql = "UPDATE payments SET outcome = coalesce(outcome, ?), reported = 1 WHERE payer = ? AND seq = ? AND signed = ? AND reported = 0"
-        return await self._change(sql, outcome, *_place(entry), entry.signed)
+        return await self._change_each(sql, [(outcome, *_place(entry), entry.signed) for entry, outcome in outcomes])
 
     async def reply(self, entry: Entry) -> bytes | None:
         return next((receipt for (receipt,) in await self._select("SELECT receipt FROM replies WHERE payment = ?", entry.record.id)), None)
@@ -192,13 +215,17 @@ class Store:
             return [Entry(Record.read(Reader(signed)), signed, key, outcome) for signed, key, outcome in rows]
 
     async def _select(self, sql: str, *values: object) -> list[Any]:
-        return (await self._execute(sql, values))[0]
+        return await self._transact(lambda database: database.execute(sql, values).fetchall())
 
     async def _change(self, sql: str, *values: object) -> bool:
         """Returns whether a row has changed."""
-        return (await self._execute(sql, values))[1] > 0
+        return (await self._change_each(sql, [values]))[0]
 
-    async def _execute(self, sql: str, values: Sequence[object]) -> tuple[list[Any], int]:
+    async def _change_each(self, sql: str, rows: Sequence[Sequence[object]]) -> list[bool]:
+        """The same for any number of rows, in one transaction."""
+        return await self._transact(lambda database: [database.execute(sql, values).rowcount > 0 for values in rows]) if rows else []
+
+    async def _transact(self, work: Callable[[sqlite3.Connection], list[Any]]) -> list[Any]:
         end = time.monotonic() + _BUSY_SECONDS
         with self._errors():
             while True:
@@ -206,8 +233,7 @@ class Store:
                     with NO_FORK, self._database() as database, database:
                         database.execute("BEGIN EXCLUSIVE")
                         self._prepare(database)
-                        cursor = database.execute(sql, values)
-                        return cursor.fetchall(), cursor.rowcount
+                        return work(database)
                 except sqlite3.OperationalError as error:
                     if error.sqlite_errorcode & 0xFF != sqlite3.SQLITE_BUSY or time.monotonic() > end:
                         raise
@@ -252,6 +278,10 @@ def journal_of(journal: JournalLike | None) -> Journal:
 
 def _place(entry: Entry) -> tuple[bytes, bytes]:
     return entry.record.payer, entry.record.seq.to_bytes(8)
+
+
+def _row(entry: Entry) -> tuple[object, ...]:
+    return *_place(entry), entry.signed, entry.idempotency_key, entry.outcome
 
 
 async def _pause() -> None:

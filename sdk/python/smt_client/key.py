@@ -1,6 +1,7 @@
 """Keys, signatures and addresses."""
 
 import asyncio
+import functools
 import hashlib
 import inspect
 import re
@@ -81,9 +82,10 @@ def public_key_of(signer: Signer) -> bytes:
 
 
 async def signature(signer: Signer, public_key: bytes, id: bytes) -> bytes:
-    """Returns the signer's signature, verified. The signer's own exceptions pass through."""
-    never_blocks = type(signer) is Key or inspect.iscoroutinefunction(signer.sign)
-    made = signer.sign(id) if never_blocks else await asyncio.to_thread(signer.sign, id)
+    """Returns the signer's signature, verified unless it is that of a `Key`. The signer's own exceptions pass through."""
+    if type(signer) is Key:
+        return signer.sign(id)
+    made = signer.sign(id) if inspect.iscoroutinefunction(signer.sign) else await asyncio.to_thread(signer.sign, id)
     signed = await made if inspect.isawaitable(made) else made
     if not isinstance(signed, bytes | bytearray) or not is_signed(public_key, id, bytes(signed)):
         raise SmtError("bad_signature", "the signer's signature is not valid under its public key; nothing was stored or sent")
@@ -127,6 +129,7 @@ def is_object(address: bytes) -> bool:
     return object_of(address) == address
 
 
+@functools.lru_cache(64)
 def address_text(address: bytes, prefix: str) -> Address:
     return str(codecs.bech32_encode(prefix, codecs.convertbits(address, 8, 5), codecs.Encoding.BECH32M))
 
@@ -147,6 +150,11 @@ def split_address(text: Address) -> tuple[str, bytes]:
 def address_bytes(text: Address, prefix: str) -> bytes:
     """Returns the 32 bytes of an address of the network that has this prefix."""
     found, address = split_address(text)
+    check_prefix(found, prefix)
+    return address
+
+
+def check_prefix(found: str, prefix: str) -> None:
+    """Refuses the prefix of an address unless it is that of the network."""
     if found != prefix:
         raise SmtError("wrong_prefix", f"the address belongs to another network: this one's addresses begin with {prefix}1")
-    return address

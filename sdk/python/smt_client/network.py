@@ -106,6 +106,12 @@ class Network:
         except Unproven as error:
             raise SmtError("bad_receipt", f"the receipt proves nothing: {error}") from None
 
+    def verify_own(self, receipt: bytes, signed: bytes) -> Payment:
+        """Verifies the receipt of a payment whose signature is known to be valid. It is for the library, and raises `Unproven`."""
+        payment = self._verify(receipt, signed)
+        need(payment.signed[:-64] == signed[:-64], "it is for another payment")
+        return payment
+
     def shard_of(self, address: bytes) -> int:
         """The index of the shard that has the 32 bytes of an address."""
         return int(int.from_bytes(address) * 3**self.level >> 256)
@@ -129,7 +135,7 @@ class Network:
     def _home(self, shard: int) -> bytes:
         return struct.pack("<IBI", self.number, self.level, shard)
 
-    def _verify(self, receipt: bytes) -> Payment:
+    def _verify(self, receipt: bytes, own: bytes = b"") -> Payment:
         reader = Reader(receipt)
         home, name, gateway = reader.take(9), reader.take(32), reader.number(1)
         _number, root, count, _clocks = reader.take(8), reader.take(32), reader.number(2), reader.take(8 + 17)
@@ -139,7 +145,7 @@ class Network:
         signature, payer = reader.take(64), account_of(record.payer)
         signed, shard = reader.since(start), self.shard_of(payer)
         need(home == self._home(shard) and record.network == self.number, "it is of another network or shard")
-        need(is_signed(record.payer, record.id, signature), "the payer has not signed")
+        need(signed == own or is_signed(record.payer, record.id, signature), "the payer has not signed")
         index = reader.number(2)
         need(_batch_root(reader, signed, index, count) == root, "the payment is not in the batch")
 

@@ -1,5 +1,6 @@
 """The bytes of a payment, and a payment that a receipt has proven."""
 
+import functools
 import struct
 from dataclasses import dataclass, field
 
@@ -69,6 +70,16 @@ class Payment:
         return self.memo.decode(errors="replace")
 
 
+@dataclass(frozen=True, kw_only=True)
+class Payout:
+    """One payment of `pay_many`. The fields are those of `pay`."""
+
+    payee: Address
+    amount: int
+    idempotency_key: str
+    memo: str | bytes = ""
+
+
 @dataclass(frozen=True)
 class Terms:
     """What a payer asks for."""
@@ -101,6 +112,6 @@ class Record:
     def encode(self) -> bytes:
         return struct.pack("<I32sQ", self.network, self.payer, self.seq) + self.terms.encode() + struct.pack("<Q", self.nonce)
 
-    @property
+    @functools.cached_property
     def id(self) -> bytes:
         return digest("smt 2026-11-20 payment", self.encode())

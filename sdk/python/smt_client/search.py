@@ -1,4 +1,4 @@
-"""Searches an account's earlier seqs for the payment of an idempotency key, which another device may have made.
+"""Searches an account's earlier seqs for the payments of idempotency keys, which another device may have made.
 
 The key determines the payment's nonce. The search walks back from the seq that would be signed, and passes a seq only if the journal has
 paid it, or with a verified receipt or seq proof. It ends at seq 0, or at a payment that is older than the period.
@@ -10,6 +10,7 @@ the second, which makes the search longer.
 
 import contextlib
 import json
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from .codec import Reader
@@ -52,7 +53,7 @@ def nonce_of(payer: bytes, key: str) -> int:
 
 
 class Search:
-    """One search. Its caller is `within` the wait that it passes."""
+    """One search, for any number of nonces. Its caller is `within` the wait that it passes."""
 
     def __init__(self, endpoints: Endpoints, network: Network, store: Store, evidence: Evidence, payer: bytes) -> None:
         self._endpoints, self._network, self._store, self._evidence, self._payer = endpoints, network, store, evidence, payer
@@ -64,9 +65,15 @@ class Search:
         #: All seqs from here on are passed.
         self._reached = 0
         self._pruned = 0
+        #: The nonces that are not found yet.
+        self._wanted: set[int] = set()
+        #: The payments with such nonces that were fetched, by seq. They count once the search reaches them.
+        self._fetched: dict[int, Payment] = {}
+        self._found: dict[int, Payment] = {}
 
-    async def find(self, next_seq: int, nonce: int, period: float, wait: Wait) -> Payment | None:
-        """The payment with this nonce below `next_seq`. None proves that there is none within the period."""
+    async def find(self, next_seq: int, nonces: Iterable[int], period: float, wait: Wait) -> dict[int, Payment]:
+        """The payments below `next_seq` that have one of these nonces, by nonce. The others are proven to be unused within the period."""
+        self._wanted = set(nonces)
         stored = await self._store.searched(self._payer)
         # A damaged record only costs a longer search.
         with contextlib.suppress(TypeError, ValueError):
@@ -74,14 +81,14 @@ class Search:
             self._epoch, self._spans = epoch, [_Span(*span) for span in spans]
         wait.explain = self._failed
         try:
-            found = await self._endpoints.repeat(lambda: self._walk(next_seq, nonce, self._epochs_in(period)), wait, self._may_pass)
+            await self._endpoints.repeat(lambda: self._walk(next_seq, self._epochs_in(period)), wait, self._may_pass)
         except SmtError as error:
             raise error if error.kind in ("closed", "store") and not error.from_node else self._failed(error) from None
         finally:
             if self._is_worth_storing:
                 await self._keep(self._epochs_in(max(period, IDEMPOTENCY_PERIOD_SECONDS)))
         wait.explain = None
-        return found
+        return self._found
 
     def _epochs_in(self, period: float) -> float:
         """The most epochs that can pass in a period.
@@ -91,18 +98,21 @@ class Search:
         """
         return 2500 * period / min(self._network.epoch_ms, 1000) + 8
 
-    async def _walk(self, next_seq: int, nonce: int, epochs: float) -> Payment | None:
+    async def _walk(self, next_seq: int, epochs: float) -> None:
         """Makes one attempt."""
         self._reached, settled_by, passed, has_epoch, at = next_seq, _NEVER, 0, False, 0
-        while self._reached > 0 and settled_by + epochs > self._epoch:
+        while self._wanted and self._reached > 0 and settled_by + epochs > self._epoch:
             span = self._spans[at] if at < len(self._spans) else _Span(0, 0, _NEVER)
             if span.first >= self._reached:
                 at += 1
+            elif span.end >= self._reached and span.nonce in self._wanted:
+                if span.first not in self._fetched:
+                    await self._fetch(min(_PAGE_MAX, len(self._wanted), self._reached))
+                if span.first not in self._fetched:
+                    raise bad_reply("it has no receipt")
+                self._wanted.remove(span.nonce)
+                self._found[span.nonce] = self._fetched.pop(span.first)
             elif span.end >= self._reached:
-                if span.nonce == nonce:
-                    if not (found := await self._evidence.receipts(self._reached, 1)):
-                        raise bad_reply("it has no receipt")
-                    return found[0]
                 if passed >= _SPANS_MAX:
                     raise SmtError("unsearched", f"other devices have made over {_SPANS_MAX} payments since")
                 self._reached, settled_by, passed = span.first, span.epoch, passed + 1
@@ -114,7 +124,6 @@ class Search:
                 has_epoch = self._is_worth_storing = True
             else:
                 self._spans[at:at] = await self._fetch(min(_PAGE_MAX, self._reached - span.end))
-        return None
 
     async def _own(self, floor: int) -> _Span | None:
         """The span of the journal's own payments that come next, down to `floor`. The journal knows their keys."""
@@ -131,6 +140,7 @@ class Search:
         """The spans of the seqs that come next: at least one, and at most `limit`."""
         found = await self._evidence.receipts(self._reached, limit)
         spans = [_Span(paid.seq, paid.seq + 1, paid.epoch, Record.read(Reader(paid.signed)).nonce) for paid in found]
+        self._fetched |= {paid.seq: paid for paid, span in zip(found, spans) if span.nonce in self._wanted}
         return spans or [_Span(self._reached - 1, self._reached, _NEVER)]
 
     async def _keep(self, epochs: float) -> None:

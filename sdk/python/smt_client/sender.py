@@ -2,21 +2,28 @@
 
 1. A request continues an earlier payment if that has its idempotency key. Without a key, it continues a keyless one with equal terms whose
    outcome no caller has received or is waiting for.
-2. Otherwise it waits for the account's turn and finishes the last payment. So all payments but the last have lost or used their seq.
+2. Otherwise it waits for the account's turn and finishes the last payment. So all earlier ones have lost or used their seq.
 3. The next seq follows the last one in the journal. A higher one counts only if an account proof shows it.
 4. The payment is in the journal before it leaves the process, and is always resent as the same bytes.
 5. Only its verified receipt makes it paid, and only a seq proof makes it void. Nothing else that an endpoint says ends it.
 6. An object may still refuse a final payment. So that payment stays open until the receipt of the object's reply is verified.
 7. A new payment with a key is signed only after a search for that key (`search.py`). A void payment does not use up its key, so its request
    starts over: another device may have paid at another seq.
+
+Several requests with keys follow these rules together, as a *run*: their payments get consecutive seqs, one search, one transaction and one
+submission. A single payment is a run of one. An endpoint can name an old seq, which hides later payments from the search. Then a run of one
+loses its seq, but the end of a longer one would be paid. So a longer one needs `Sender.is_current`.
 """
 
 import contextlib
 import functools
 import secrets
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from typing import TypeAlias
 
 from .codec import Reader, Unproven
+from .delivery import Delivery
 from .endpoints import Endpoints, Wait, is_unproven
 from .error import SmtError
 from .evidence import Evidence, reply_to, verify_reply
@@ -24,11 +31,10 @@ from .journal import VOID, Entry, Store
 from .key import Address, Signer, account_of, address_text, signature
 from .network import Network
 from .payment import Payment, Record, Terms
-from .reply import unhex
 from .search import Search, nonce_of
 
-#: These errors claim that a payment's seq is taken, perhaps by the payment itself.
-TAKEN = {"pruned", "seq_conflict", "seq_used", "void"}
+#: The terms of some payments, by their idempotency keys. A request without a key is alone.
+Requests: TypeAlias = Mapping[str | None, Terms]
 
 
 @dataclass(frozen=True)
@@ -61,31 +67,41 @@ class Sender:
         self.address = address_text(account_of(payer), network.prefix)
         self.evidence = Evidence(endpoints, network, store, account_of(payer))
         self._endpoints, self._signer = endpoints, signer
+        #: Whether a payment that this call has signed is final, and no seq has gone to another journal or become void since.
+        self.is_current = False
 
-    async def prepare(self, terms: Terms, key: str | None, period: float, claims: contextlib.ExitStack, wait: Wait) -> tuple[Entry, bool]:
-        """Returns the stored payment for a request, and whether an earlier call has signed it. A keyless one is claimed."""
-        if earlier := await self._earlier(terms, key, claims):
+    async def prepare(self, requests: Requests, period: float, claims: contextlib.ExitStack, wait: Wait) -> tuple[list[Entry], bool]:
+        """Returns the existing payments of some requests and True, or else signs and stores one for the first, or for each if `is_current`.
+
+        It claims a keyless one.
+        """
+        if earlier := await self._earlier(requests, claims):
             return earlier, True
         async with self._endpoints.session().lock(self.payer), self.store.turn(self.payer):
-            while not (earlier := await self._earlier(terms, key, claims)):
-                said = await self._next(wait)
-                nonce = secrets.randbits(64) if key is None else nonce_of(self.payer, key)
-                search = Search(self._endpoints, self.network, self.store, self.evidence, self.payer)
-                if key is not None and period > 0 and (found := await search.find(said.next_seq, nonce, period, wait)):
-                    entry = _with_terms(Entry(Record.read(Reader(found.signed)), found.signed, key, found.receipt), terms)
-                    # If this journal has lost that seq to the payment, it has no place for it. A later call finds it by searching again.
-                    await self.store.record(entry)
-                    return entry, True
-                if said.balance < terms.amount + self.network.fee:
-                    needs = f"the payment needs {terms.amount} and a fee of {self.network.fee}"
-                    raise SmtError("insufficient_funds", f"the account has {said.balance}, {needs}; nothing was signed")
-                record = Record(self.network.number, self.payer, said.next_seq, terms, nonce)
-                entry = Entry(record, record.encode() + await signature(self._signer, self.payer, record.id), key)
-                if key is None:
-                    self.store.claim(record.id, claims)
-                if await self.store.record(entry):
-                    return entry, False
+            while not (earlier := await self._earlier(requests, claims)):
+                next_seq, nonces, found = await self._plan(requests, period, wait)
+                last = await self.store.last(self.payer) if self.is_current else None
+                self.is_current = last is not None and last.record.seq + 1 == next_seq and last.outcome not in (None, VOID)
+                if found:
+                    # If this journal has lost a seq to such a payment, it has no place for it. A later call finds it by searching again.
+                    await self.store.adopt(found)
+                    return found, True
+                entries = []
+                for seq, (key, terms) in enumerate(list(requests.items())[: None if self.is_current else 1], next_seq):
+                    record = Record(self.network.number, self.payer, seq, terms, nonces[key])
+                    entries.append(Entry(record, record.encode() + await signature(self._signer, self.payer, record.id), key))
+                    if key is None:
+                        self.store.claim(record.id, claims)
+                if await self.store.record(entries):
+                    return entries, False
             return earlier, True
+
+    async def check(self, requests: Requests, period: float, wait: Wait) -> None:
+        """Fails as `prepare` would before it signs, but for any number of requests with keys. It signs nothing."""
+        async with self._endpoints.session().lock(self.payer), self.store.turn(self.payer):
+            known = {entry.idempotency_key for entry in await self._keyed(requests)}
+            if new := {key: terms for key, terms in requests.items() if key not in known}:
+                await self._plan(new, period, wait)
 
     async def unclaimed(self, claims: contextlib.ExitStack, terms: Terms | None = None) -> list[Entry]:
         """Claims and returns the open payments that no live caller waits for; with `terms`, the first keyless one that has them."""
@@ -100,11 +116,8 @@ class Sender:
                     break
         return await self._still_open(ids)
 
-    async def outcome(self, entry: Entry, wait: Wait) -> bytes:
-        """Sends a payment until there is a proof of its outcome. Returns its receipt, or `VOID`."""
-        if entry.outcome is not None:
-            return entry.outcome
-        return await self._endpoints.repeat(lambda: self._submit(entry), wait, lambda error: error.kind != "store" or error.from_node)
+    def delivery(self, entries: Sequence[Entry], ahead: Sequence[Entry] = ()) -> Delivery:
+        return Delivery(self._endpoints, self.evidence, entries, ahead)
 
     async def reply(self, entry: Entry, payment: Payment, wait: Wait) -> Payment:
         """Waits for the object's reply to an entry's final payment, and stores it."""
@@ -114,7 +127,7 @@ class Sender:
             except Unproven as error:
                 raise SmtError("store", f"the journal has a reply that does not verify: {error}") from None
         # The wait may be long, and later payments need not repeat what is proven.
-        await self.store.settle(entry, payment.receipt)
+        await self.store.settle([(entry, payment.receipt)])
         reply = await self._endpoints.repeat(lambda: reply_to(self._endpoints, self.network, payment), wait, is_unproven)
         await self.store.keep_reply(entry, reply.receipt)
         return reply
@@ -123,21 +136,40 @@ class Sender:
         """A payment may have been reported just before its claim was free."""
         return [entry for entry in await self.store.open_payments(self.payer) if entry.record.id in ids] if ids else []
 
-    async def _earlier(self, terms: Terms, key: str | None, claims: contextlib.ExitStack) -> Entry | None:
-        if key is None:
-            return next(iter(await self.unclaimed(claims, terms)), None)
-        entry = await self.store.by_key(self.payer, key)
-        if entry and entry.outcome == VOID:
-            await self.store.free_key(entry)
-            return None
-        return entry and _with_terms(entry, terms)
+    async def _earlier(self, requests: Requests, claims: contextlib.ExitStack) -> list[Entry]:
+        return (await self.unclaimed(claims, requests[None]))[:1] if None in requests else await self._keyed(requests)
+
+    async def _keyed(self, requests: Requests) -> list[Entry]:
+        """The payments that have the keys of some of the requests, except for void ones."""
+        entries = await self.store.by_keys(self.payer, [key for key in requests if key is not None])
+        await self.store.free_keys([entry for entry in entries if entry.outcome == VOID])
+        return [_with_terms(entry, requests[entry.idempotency_key]) for entry in entries if entry.outcome != VOID]
+
+    async def _plan(self, requests: Requests, period: float, wait: Wait) -> tuple[int, dict[str | None, int], list[Entry]]:
+        """Returns the next seq, the nonces, and the payments that other devices have made. The account must afford all the others."""
+        said, found, amounts = await self._next(wait), [], []
+        nonces = {key: secrets.randbits(64) if key is None else nonce_of(self.payer, key) for key in requests}
+        search = Search(self._endpoints, self.network, self.store, self.evidence, self.payer)
+        searched = await search.find(said.next_seq, nonces.values(), period, wait) if None not in requests and period > 0 else {}
+        for key, terms in requests.items():
+            if paid := searched.get(nonces[key]):
+                found.append(_with_terms(Entry(Record.read(Reader(paid.signed)), paid.signed, key, paid.receipt), terms))
+            else:
+                amounts.append(terms.amount)
+        count, amount, fees = len(amounts), sum(amounts), len(amounts) * self.network.fee
+        if said.balance < amount + fees:
+            needs = f"the payment needs {amount} and a fee of" if count == 1 else f"the {count} payments need {amount} and fees of"
+            raise SmtError("insufficient_funds", f"the account has {said.balance}, {needs} {fees}; nothing was signed")
+        return said.next_seq, nonces, found
 
     async def _next(self, wait: Wait) -> Account:
         """Returns the account once its next seq is explained."""
         last = await self.store.last(self.payer)
         if last and last.outcome is None:
             wait.explain = functools.partial(_in_the_way, last)
-            await self._endpoints.repeat(lambda: self._clear(last), wait, is_unproven)
+            delivery = self.delivery([last], await self.store.unsettled(self.payer))
+            await self._endpoints.repeat(lambda: self._clear(delivery, last), wait, is_unproven)
+            await self.store.settle(delivery.outcomes())
             wait.explain = None
         proven = last.record.seq + 1 if last else 0
 
@@ -153,38 +185,14 @@ class Sender:
 
         return await self._endpoints.repeat(attempt, wait, is_unproven)
 
-    async def _clear(self, last: Entry) -> None:
+    async def _clear(self, delivery: Delivery, last: Entry) -> None:
         """Makes one attempt to get the last payment out of the way of a new one."""
         try:
-            outcome = await self._submit(last)
+            await delivery.attempt()
         except SmtError as error:
             # Nodes forget what has taken an old seq. Such a payment stays open, but cannot be applied any more.
-            if error.kind == "pruned" and await self.evidence.next_seq() > last.record.seq:
-                return
-            raise
-        await self.store.settle(last, outcome)
-
-    async def _submit(self, entry: Entry) -> bytes:
-        try:
-            reply = await self._endpoints.ask("smt_submitTransaction", payment=entry.signed.hex(), wait="final")
-            if reply.text("stage") == "void":
-                raise SmtError("void", "the endpoint says that the payment is void", from_node=True)
-        except SmtError as error:
-            if error.kind in TAKEN and (outcome := await self._judge(entry.record, error)) is not None:
-                return outcome
-            raise
-        return (await self.evidence.receipt(entry.record.id, reply)).receipt
-
-    async def _judge(self, record: Record, claim: SmtError) -> bytes | None:
-        """Looks for a proof of what has become of a payment whose seq is said to be taken."""
-        with contextlib.suppress(SmtError):
-            return (await self.evidence.receipt(record.id)).receipt
-        rival = unhex(claim.details.get("used_by", ""))
-        for known in filter(None, [record.id, rival]):
-            with contextlib.suppress(SmtError):
-                # If it is our own id, the receipt will follow.
-                return None if await self.evidence.consumer(record.seq, known.hex()) == record.id else VOID
-        return None
+            if error.kind != "pruned" or await self.evidence.next_seq() <= last.record.seq:
+                raise
 
 
 def _with_terms(entry: Entry, terms: Terms) -> Entry:

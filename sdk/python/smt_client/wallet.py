@@ -4,26 +4,30 @@ import asyncio
 import contextlib
 import dataclasses
 import re
-from collections.abc import AsyncGenerator, Callable
-from dataclasses import dataclass
+from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
+from dataclasses import dataclass, field
 from typing import Literal, TypeAlias, TypeVar
 
 from . import evidence, history
 from . import form as t
+from .codec import Unproven
 from .connection import AsyncConnection
+from .delivery import RUN_MAX
 from .endpoints import Wait, is_unproven
 from .error import SmtError, bad_reply, invalid
 from .history import HistoryEntry
 from .journal import VOID, Entry, JournalLike, journal_of
-from .key import PREFIXES, Address, Signer, account_of, address_bytes, address_text, is_object, public_key_of, split_address
-from .payment import Payment, Terms, memo_bytes_max
+from .key import PREFIXES, Address, Signer, account_of, address_bytes, address_text, check_prefix, is_object, public_key_of, split_address
+from .payment import Payment, Payout, Terms, memo_bytes_max
 from .reply import Reply
 from .search import IDEMPOTENCY_PERIOD_SECONDS
-from .sender import Sender, account
+from .sender import Requests, Sender, account
 from .stream import AsyncStream, Failed
 
 _T = TypeVar("_T")
 IDEMPOTENCY_KEY_BYTES_MAX = 255
+#: Most payments of one call that wait for a later stage or a reply at the same time.
+_WAITS_MAX = 64
 #: The stages that `pay` can wait for.
 WaitFor: TypeAlias = Literal["final", "snapshotted", "credited"]
 #: The stages that satisfy each of them.
@@ -44,6 +48,25 @@ class OpenPayment:
     amount: int
     memo: bytes
     idempotency_key: str | None
+
+
+@dataclass
+class _End:
+    """What a caller gets for a payment."""
+
+    entry: Entry
+    result: Payment | SmtError
+    #: Its receipt or `VOID`; None if it must stay open.
+    outcome: bytes | None = None
+
+
+@dataclass
+class _Progress:
+    """What has become of the requests of one call."""
+
+    #: By their idempotency keys.
+    results: dict[str | None, Payment | SmtError] = field(default_factory=dict)
+    has_signed: bool = False
 
 
 class AsyncWallet:
@@ -67,8 +90,10 @@ class AsyncWallet:
         """Returns what can be spent now, according to an endpoint that has applied this wallet's finished payments."""
         async with self._endpoints.within(Wait(timeout)) as wait:
             address, genesis = await self._identify(wait)
-            last = await self._journal.store(genesis).last(self._payer) if genesis else None
-            used = last.record.seq + (last.outcome is not None) if last else 0
+            used, store = 0, self._journal.store(genesis) if genesis else None
+            if store and (last := await store.last(self._payer)):
+                unsettled = await store.unsettled(self._payer) if last.outcome is None else []
+                used = unsettled[0].record.seq if unsettled else last.record.seq + 1
             return (await self._endpoints.repeat(lambda: account(self._endpoints, address, used), wait)).balance
 
     async def fee(self, *, timeout: float | None = None) -> int:
@@ -106,28 +131,48 @@ class AsyncWallet:
         `wait` is `final` by default if the payee is a key. A payment to an object returns with the object's verified `answer`, unless `wait`
         is `final`. If the object refuses it, the error has `refused` set, and the money is on its way back.
         """
-        wait = _usual_stage(payee) if wait is None else wait
-        memo_bytes = _check(payee, amount, memo, wait, idempotency_key)
-        if split_address(payee)[1] == account_of(self._payer):
-            raise SmtError("self_payment", "payer and payee are the same account")
-        period = IDEMPOTENCY_PERIOD_SECONDS if idempotency_period is None else idempotency_period
-        if not (isinstance(period, int | float) and period >= 0):
-            raise invalid("an idempotency period is a number of seconds, and not negative")
-        time = Wait(timeout)
-        while True:
-            with contextlib.ExitStack() as claims:
-                async with self._endpoints.within(time):
-                    sender = await self._sender(time)
-                    terms = Terms(address_bytes(payee, sender.network.prefix), amount, memo_bytes)
-                    entry, replayed = await sender.prepare(terms, idempotency_key, period, claims, time)
-                outcome = await self._outcome(sender, entry, time)
-                result = await self._await(sender, entry, _result(sender, entry, outcome, replayed), wait, time)
-                # The claim makes us the first. If its lock was lost and another caller has this payment, ours is a new one.
-                # A key whose payment is void may be paid at another seq, so its call starts over too.
-                if await _report(sender, entry, outcome) and (outcome != VOID or idempotency_key is None):
-                    if isinstance(result, SmtError):
-                        raise result
-                    return result
+        if wait is not None:
+            t.choice(*_REACHED).write(wait, "")
+        prefix, terms = self._terms(payee, amount, memo, idempotency_key)
+        period, time, progress = _period(idempotency_period), Wait(timeout), _Progress()
+        async with self._endpoints.within(time):
+            sender = await self._sender(time)
+        check_prefix(prefix, sender.network.prefix)
+        await self._run(sender, {idempotency_key: terms}, wait, period, time, progress)
+        if isinstance(result := progress.results[idempotency_key], SmtError):
+            raise result
+        return result
+
+    async def pay_many(
+        self, payouts: Iterable[Payout], *, idempotency_period: float | None = None, timeout: float | None = None
+    ) -> list[Payment | SmtError]:
+        """Makes many payments, much faster than `pay` would, and returns the payment or the error of each, in the order of the list.
+
+        Repeat the call until no error is retryable: with one journal, no idempotency key is paid twice. It signs, stores and submits up to
+        1,000 payments at once, and each 1,000 have the whole timeout. So do not use the same keys on another device meanwhile, because
+        a signed payment cannot be withdrawn.
+
+        It raises an error only if it has signed nothing. It first checks each payout, and that the account can afford all that are
+        unpaid. For an invalid one, the details have its `index`.
+        """
+        period, progress = _period(idempotency_period), _Progress()
+        async with self._endpoints.within(Wait(timeout)) as time:
+            sender = await self._sender(time)
+        requests = list(self._requests(payouts, sender.network.prefix).items())
+        try:
+            # A run checks only its own payments.
+            if len(requests) > RUN_MAX:
+                async with self._endpoints.within(Wait(timeout)) as time:
+                    await sender.check(dict(requests), period, time)
+            for at in range(0, len(requests), RUN_MAX):
+                await self._run(sender, dict(requests[at : at + RUN_MAX]), None, period, Wait(timeout), progress)
+        except Exception as error:
+            if not progress.has_signed:
+                raise
+            # Not even a signer's own exception may hide what is paid.
+            cause = error if isinstance(error, SmtError) else SmtError("signer_failed", f"the signer has failed: {error!r}")
+            return [progress.results.get(key, cause) for key, _ in requests]
+        return [progress.results[key] for key, _ in requests]
 
     async def buy_gas(self, holder: Address, amount: int, *, near: Address | None = None, timeout: float | None = None) -> Payment:
         """Buys gas for `amount`: for an object, or for a key in the shard of `near`, by default that in which the connection publishes.
@@ -156,26 +201,12 @@ class AsyncWallet:
             async with self._endpoints.within(wait):
                 sender = await self._sender(wait)
                 entries = await sender.unclaimed(claims)
-            # The last one first: an earlier one may be too old for any proof, and would use up the time.
-            outcomes: dict[Entry, tuple[bytes, Payment | SmtError] | SmtError] = {}
-            for entry in reversed(entries):
-                try:
-                    outcome, stage = await self._outcome(sender, entry, wait), _usual_stage(_open_payment(sender, entry).payee)
-                    outcomes[entry] = outcome, await self._await(sender, entry, _result(sender, entry, outcome, True), stage, wait)
-                except SmtError as error:
-                    outcomes[entry] = error
+            # At once, so that one whose outcome or reply no node knows any more does not use up the time of the others.
+            groups = [[entry for entry in entries if (entry.outcome is None) == is_unsettled] for is_unsettled in (False, True)]
+            settled, unsettled = await asyncio.gather(*(self._conclude(sender, group, True, None, wait) for group in groups))
             # They are reported only now, so that a cancellation loses no outcome.
-            results: list[tuple[OpenPayment, Payment | SmtError]] = []
-            for entry in entries:
-                try:
-                    if isinstance(found := outcomes[entry], SmtError):
-                        raise found
-                    outcome, result = found
-                    if await _report(sender, entry, outcome):
-                        results.append((_open_payment(sender, entry), result))
-                except SmtError as error:
-                    results.append((_open_payment(sender, entry), error))
-            return results
+            ends = await _report(sender, sorted(settled + unsettled, key=lambda end: end.entry.record.seq))
+            return [(_open_payment(sender, end.entry), end.result) for end in ends]
 
     async def reach(self, payment: Payment, wait: WaitFor, *, timeout: float | None = None) -> Payment:
         """Waits until a payment has reached a later stage, according to the endpoint. Otherwise it raises `paid`.
@@ -253,24 +284,91 @@ class AsyncWallet:
         await sender.evidence.recall()
         return sender
 
-    async def _outcome(self, sender: Sender, entry: Entry, wait: Wait) -> bytes:
-        try:
-            async with self._endpoints.within(wait):
-                return await sender.outcome(entry, wait)
-        except SmtError as error:
-            raise _unknown(entry, error) from error
+    def _terms(self, payee: Address, amount: int, memo: str | bytes, key: str | None) -> tuple[str, Terms]:
+        """Refuses what every node would refuse, because it would stay open for ever. Returns the payee's prefix and the terms."""
+        prefix, address = split_address(payee)
+        t.u64.write(amount, "")
+        if amount == 0:
+            raise SmtError("amount_zero", "the amount is 0")
+        memo_bytes = memo if isinstance(memo, bytes) else t.string.read(memo, "").encode()
+        if len(memo_bytes) > (most := memo_bytes_max(address, memo_bytes)):
+            raise SmtError("memo_too_long", f"a memo has at most {most} bytes, not {len(memo_bytes)}")
+        if key is not None and not 1 <= len(t.string.read(key, "").encode()) <= IDEMPOTENCY_KEY_BYTES_MAX:
+            raise invalid(f"an idempotency key has 1 to {IDEMPOTENCY_KEY_BYTES_MAX} bytes")
+        if address == account_of(self._payer):
+            raise SmtError("self_payment", "payer and payee are the same account")
+        return prefix, Terms(address, amount, memo_bytes)
 
-    async def _await(self, sender: Sender, entry: Entry, result: Payment | SmtError, stage: str, wait: Wait) -> Payment | SmtError:
-        """Returns what the caller gets once a final payment has reached a stage. Raises if the payment must stay open."""
-        if isinstance(result, SmtError):
-            return result
-        if not _needs_reply(result, stage):
-            return await self._reach(result, stage, wait)
+    def _requests(self, payouts: Iterable[Payout], prefix: str) -> Requests:
+        """Checks the form of each payout."""
+        if not isinstance(payouts, Iterable):
+            raise invalid("`pay_many` takes a list of `Payout`")
+        requests: dict[str | None, Terms] = {}
+        for index, payout in enumerate(payouts):
+            try:
+                if not isinstance(payout, Payout) or not isinstance(key := payout.idempotency_key, str):
+                    raise invalid("it must be a `Payout` with an idempotency key")
+                if key in requests:
+                    raise invalid("an earlier payout has the same idempotency key")
+                found, requests[key] = self._terms(payout.payee, payout.amount, payout.memo, key)
+                check_prefix(found, prefix)
+            except SmtError as error:
+                raise SmtError(error.kind, f"payout {index}: {error.message}", False, {"index": str(index)}) from None
+        return requests
+
+    async def _run(self, sender: Sender, requests: Requests, stage: str | None, period: float, wait: Wait, progress: _Progress) -> None:
+        """Gets a result for each request. An error concerns those that have none, and for which nothing was signed that can be paid."""
+        sender.is_current = False
+        while left := {key: terms for key, terms in requests.items() if key not in progress.results}:
+            with contextlib.ExitStack() as claims:
+                async with self._endpoints.within(wait):
+                    entries, replayed = await sender.prepare(left, period, claims, wait)
+                progress.has_signed |= not replayed
+                ends = await self._conclude(sender, entries, replayed, stage, wait, may_be_behind=replayed)
+                sender.is_current = (sender.is_current or not replayed) and all(end.outcome not in (None, VOID) for end in ends)
+                # The claim makes us the first. If its lock was lost and another caller has this payment, ours is a new one.
+                for end in await _report(sender, ends):
+                    # A key whose payment is void may be paid at another seq, so its request starts over too.
+                    if end.outcome != VOID or end.entry.idempotency_key is None:
+                        progress.results[end.entry.idempotency_key] = end.result
+
+    async def _conclude(
+        self, sender: Sender, entries: Sequence[Entry], replayed: bool, stage: str | None, wait: Wait, may_be_behind: bool = False
+    ) -> list[_End]:
+        """Sends stored payments until each has reached a stage, or else its usual one. Any that they `may_be_behind` go along."""
+        delivery, cause = sender.delivery(entries), None
         try:
-            async with self._endpoints.within(wait):
-                return _with_reply(result, await sender.reply(entry, result, wait))
+            if any(entry.outcome is None for entry in entries):
+                async with self._endpoints.within(wait):
+                    if may_be_behind:
+                        delivery = sender.delivery(entries, await sender.store.unsettled(self._payer))
+                    await self._endpoints.repeat(delivery.attempt, wait, lambda error: error.kind != "store" or error.from_node)
         except SmtError as error:
-            raise _unknown(entry, error) from error
+            cause = error
+        ends, waits, places = [], [], asyncio.Semaphore(_WAITS_MAX)
+        for entry in entries:
+            if cause and entry.outcome is None and entry.record.seq not in delivery.proven:
+                ends.append(_End(entry, _unknown(entry, cause)))
+                continue
+            ends.append(end := _end(sender, entry, delivery.proven, replayed))
+            # An object may still refuse a payment that is final.
+            wanted = stage or ("credited" if is_object(entry.record.terms.payee) else "final")
+            if wanted != "final" and isinstance(end.result, Payment):
+                waits.append(self._await(sender, end, end.result, wanted, wait, places))
+        await asyncio.gather(*waits)
+        return ends
+
+    async def _await(self, sender: Sender, end: _End, payment: Payment, stage: str, wait: Wait, places: asyncio.Semaphore) -> None:
+        """Changes the end of a final payment to what the caller gets once it has reached a later stage."""
+        async with places:
+            if not _needs_reply(payment, stage):
+                end.result = await self._reach(payment, stage, wait)
+                return
+            try:
+                async with self._endpoints.within(wait):
+                    end.result = _with_reply(payment, await sender.reply(end.entry, payment, wait))
+            except SmtError as error:
+                end.result, end.outcome = _unknown(end.entry, error), None
 
     async def _reach(self, payment: Payment, stage: str, wait: Wait) -> Payment | SmtError:
         def read(reply: Reply) -> str:
@@ -289,9 +387,11 @@ class AsyncWallet:
         return dataclasses.replace(payment, stage=reached)
 
 
-def _usual_stage(payee: Address) -> WaitFor:
-    """An object may still refuse a payment that is final."""
-    return "credited" if is_object(split_address(payee)[1]) else "final"
+def _period(given: float | None) -> float:
+    period = IDEMPOTENCY_PERIOD_SECONDS if given is None else given
+    if not (isinstance(period, int | float) and period >= 0):
+        raise invalid("an idempotency period is a number of seconds, and not negative")
+    return period
 
 
 def _needs_reply(payment: Payment, stage: str) -> bool:
@@ -307,41 +407,36 @@ def _with_reply(payment: Payment, reply: Payment) -> Payment | SmtError:
     return SmtError(reply.refusal.kind, reply.refusal.text or reply.refusal.kind, False, details, refused=True)
 
 
-def _check(payee: Address, amount: int, memo: str | bytes, wait: str, key: str | None) -> bytes:
-    """Refuses what every node would refuse, because such a payment would stay open for ever. Returns the memo's bytes."""
-    t.tuple(t.u64, t.choice(*_REACHED)).write([amount, wait], "")
-    if amount == 0:
-        raise SmtError("amount_zero", "the amount is 0")
-    memo_bytes = memo if isinstance(memo, bytes) else t.string.read(memo, "").encode()
-    if len(memo_bytes) > (most := memo_bytes_max(split_address(payee)[1], memo_bytes)):
-        raise SmtError("memo_too_long", f"a memo has at most {most} bytes, not {len(memo_bytes)}")
-    if key is not None and not 1 <= len(t.string.read(key, "").encode()) <= IDEMPOTENCY_KEY_BYTES_MAX:
-        raise invalid(f"an idempotency key has 1 to {IDEMPOTENCY_KEY_BYTES_MAX} bytes")
-    return memo_bytes
+def _end(sender: Sender, entry: Entry, proven: dict[int, Payment | None], replayed: bool) -> _End:
+    """The end of a payment whose outcome is stored or has just been proven."""
+    payment = proven.get(entry.record.seq)
+    if entry.outcome:
+        try:
+            payment = sender.network.verify_own(entry.outcome, entry.signed)
+        except Unproven as error:
+            return _End(entry, _unknown(entry, SmtError("store", f"the journal has a receipt that does not verify: {error}")))
+    if payment:
+        return _End(entry, dataclasses.replace(payment, idempotency_key=entry.idempotency_key, replayed=replayed), payment.receipt)
+    advice = "" if entry.idempotency_key is None else ". To pay, call `pay` again with the same idempotency key"
+    message = f"something else has taken the payment's seq, so nothing was paid{advice}"
+    return _End(entry, SmtError("void", message, False, _details(entry), "void"), VOID)
 
 
-def _result(sender: Sender, entry: Entry, outcome: bytes, replayed: bool) -> Payment | SmtError:
-    if outcome == VOID:
-        advice = "" if entry.idempotency_key is None else ". To pay, call `pay` again with the same idempotency key"
-        return SmtError("void", f"something else has taken the payment's seq, so nothing was paid{advice}", False, _details(entry), "void")
+async def _report(sender: Sender, ends: list[_End]) -> list[_End]:
+    """Closes the payments that have an outcome. Returns the ends that this caller gets: a payment without a key has only one."""
+    closing = [(end.entry, end.outcome) for end in ends if end.outcome is not None]
     try:
-        payment = sender.network.verify_receipt(outcome)
+        are_first = iter(await sender.store.report(closing))
     except SmtError as error:
-        raise _unknown(entry, SmtError("store", f"the journal is damaged: {error.message}")) from error
-    return dataclasses.replace(payment, idempotency_key=entry.idempotency_key, replayed=replayed)
-
-
-async def _report(sender: Sender, entry: Entry, outcome: bytes) -> bool:
-    """Closes a payment. Returns whether this caller gets its outcome: a payment without a key has only one."""
-    try:
-        return await sender.store.report(entry, outcome) or entry.idempotency_key is not None
-    except SmtError as error:
-        raise _unknown(entry, error) from error
+        return [end if end.outcome is None else _End(end.entry, _unknown(end.entry, error)) for end in ends]
+    return [end for end in ends if end.outcome is None or next(are_first) or end.entry.idempotency_key is not None]
 
 
 def _unknown(entry: Entry, cause: SmtError) -> SmtError:
     message = f"the payment is signed and may be paid; repeat the same call to finish it: {cause}"
-    return SmtError("outcome_unknown", message, True, _details(entry))
+    error = SmtError("outcome_unknown", message, True, _details(entry))
+    error.__cause__ = cause
+    return error
 
 
 def _details(entry: Entry) -> dict[str, str]:

@@ -23,7 +23,7 @@ from websockets.asyncio.server import serve
 from websockets.exceptions import ConnectionClosed
 
 import smt_client
-from smt_client import AsyncConnection, AsyncSharedObject, AsyncWallet, Connection, Journal, Key, SharedObject, SmtError, Wallet, t
+from smt_client import AsyncConnection, AsyncSharedObject, AsyncWallet, Connection, Journal, Key, Payout, SharedObject, SmtError, Wallet, t
 
 sys.path.append(str(Path(__file__).resolve().parents[3] / "node/tests"))
 from system.launcher import Dev  # noqa: E402
@@ -246,6 +246,23 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
                 await asyncio.wait_for(anext(operations), 0.05)
             self.assertEqual(await asyncio.gather(*(add(self.table, "order") for _ in range(10))), list(range(1, 11)))
             self.assertEqual([(await operations.next(30)).answer[0] for _ in range(10)], list(range(1, 11)))
+
+    async def test_a_signer_that_fails_in_a_later_run_does_not_hide_the_earlier_one(self):
+        key, signatures = self.key, iter(range(1000))
+
+        class Tiring:
+            public_key = key.public_key
+
+            async def sign(self, id):
+                if next(signatures, None) is None:
+                    raise OSError("unplugged")
+                return key.sign(id)
+
+        await self.wallet.faucet(2000)
+        payouts = [Payout(payee=PAYEE, amount=1, idempotency_key=str(at)) for at in range(1002)]
+        results = await AsyncWallet(self.connection, Tiring(), Journal.in_memory()).pay_many(payouts, timeout=120)
+        self.assertEqual([paid.seq for paid in results[:1000]], list(range(1000)))
+        self.assertEqual([error.kind for error in results[1000:]], ["signer_failed"] * 2)
 
     async def test_an_asynchronous_signer_pays_and_the_payee_sees_it(self):
         key, payee = self.key, Key.make()

@@ -11,9 +11,12 @@ mod sampler_client;
 use sampler_client::{Colour, Mixture, Sample, blocking::Sampler};
 use serde_json::{Value, json};
 use smt_client::blocking::{Connection, Iter, PresenceSession, Wallet, rows};
-use smt_client::{Address, ByteArray, Bytes, Event, Gas, Key, Operation, Pay, Payment, Result, Signer, Signing};
+use smt_client::{
+    Address, ByteArray, Bytes, Event, Gas, Key, Operation, Pay, Payment, Payout, Result, Signer, Signing,
+};
 use std::path::Path;
-use std::{fs, io, thread, time::Duration};
+use std::time::{Duration, Instant};
+use std::{fs, io, thread};
 
 /// The id of the sampler's method `add`.
 const ADD: u32 = 2;
@@ -266,6 +269,22 @@ impl Runner {
             "buy storage" => json!(wallet().buy_storage(step.text(1).parse()?, step.number(2)).map(drop)?),
             "balance" => json!(wallet().balance()?),
             "pay" => pay(1, serde_json::from_value(step.0[4].clone()).unwrap())?,
+            "pay many" => {
+                let outcomes = wallet().pay_many(&payouts(step)?)?.into_iter();
+                outcomes.map(|paid| paid.map_or_else(|error| json!({ "fails": error.kind }), payment)).collect()
+            }
+            "time many" => {
+                let (wallet, payouts, start) = (wallet(), payouts(step)?, Instant::now());
+                wallet.pay_many(&payouts)?.into_iter().try_for_each(|paid| paid.map(drop))?;
+                json!(start.elapsed().as_secs_f64() * 1e3)
+            }
+            "time each" => {
+                let (wallet, payouts, start) = (wallet(), payouts(step)?, Instant::now());
+                for Payout { payee, amount, memo, idempotency_key } in payouts {
+                    wallet.pay_once(&idempotency_key, payee, amount, memo, None)?;
+                }
+                json!(start.elapsed().as_secs_f64() * 1e3)
+            }
             "pay together" => json!(together(step.number(1), |_| pay(2, Some(smt_client::Stage::Final)))?),
             "open payments" => {
                 let open = wallet().open_payments()?.into_iter().map(|open| {
@@ -298,6 +317,15 @@ impl Runner {
     fn sampler(&self) -> Sampler {
         self.client().sampler(&self.connection())
     }
+}
+
+/// A step's list, in which each payout is `[payee, amount, memo, key]`.
+fn payouts(step: &Step) -> Result<Vec<Payout>> {
+    let payout = |fields: Step| {
+        let (memo, idempotency_key) = (fields.text(2).into(), fields.text(3).into());
+        Ok(Payout { payee: fields.text(0).parse()?, amount: fields.number(1), memo, idempotency_key })
+    };
+    step.0[1].as_array().unwrap().iter().cloned().map(Step).map(payout).collect()
 }
 
 fn sample(address: Address) -> Sample {

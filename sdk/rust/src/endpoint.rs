@@ -27,6 +27,8 @@ pub enum Query<'a> {
     Account(Address),
     /// `smt_submitTransaction`, with the stage to wait for and the longest wait.
     Submit(&'a SignedPayment, Progress, Duration),
+    /// `smt_submitTransactions`, likewise.
+    SubmitAll(&'a [SignedPayment], Progress, Duration),
     /// `smt_getReceipt`.
     Receipt(PaymentId),
     /// `smt_getOutcome`, with the object that was paid and the longest wait.
@@ -50,6 +52,11 @@ impl Query<'_> {
             Query::Submit(signed, wait, timeout) => {
                 let (payment, timeout_ms) = (hex::encode(signed.to_bytes()), wait_ms(timeout));
                 ("smt_submitTransaction", json!({ "payment": payment, "wait": wait.word(), "timeout_ms": timeout_ms }))
+            }
+            Query::SubmitAll(all, wait, timeout) => {
+                let payments: Vec<_> = all.iter().map(|signed| hex::encode(signed.to_bytes())).collect();
+                let params = json!({ "payments": payments, "wait": wait.word(), "timeout_ms": wait_ms(timeout) });
+                ("smt_submitTransactions", params)
             }
             Query::Receipt(id) => ("smt_getReceipt", json!({ "id": id.0.to_hex() })),
             Query::Outcome(id, object, timeout) => {

@@ -12,6 +12,7 @@
 //! | `keys/<hash of an idempotency key>` | the seq of its payment. If that is dead, the next one is in `<hash>-1`, and so on |
 //! | `searched` | what searches for idempotency keys have proven about the account's seqs |
 //! | `last` | the seq of a recent payment with an outcome: where the search for the next seq starts |
+//! | `packs/<random name>` | the contents of payments, receipts or keys that were written together; their own files only point here |
 //!
 //! The rule: **a seq is used once, and an idempotency key has one payment that is not dead.** Only `last` and `searched` are ever
 //! replaced. Creating any other file fails if the name exists, so two processes cannot both succeed even without the lock. With the lock, the
@@ -31,9 +32,10 @@ use smt_types::payment::MAX_PAYMENT_BYTES;
 use smt_types::proof::{Fate, MAX_HISTORY_RECEIPT_BYTES};
 use smt_types::receipt::MAX_RECEIPT_BYTES;
 use smt_types::{Address, Canonical, NetworkId, PaymentId, Seq, SignedPayment};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::slice;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -261,15 +263,26 @@ impl Journal {
 
     /// The payment with this idempotency key, unless it is dead.
     pub fn by_key(&self, key: &str) -> Result<Option<Entry>> {
-        let has_key = |entry: &Entry| entry.key.as_deref() == Some(key);
+        Ok(self.by_keys(&[key])?.pop())
+    }
+
+    /// The payments with these idempotency keys, except for dead ones.
+    pub(crate) fn by_keys(&self, keys: &[&str]) -> Result<Vec<Entry>> {
         // A payment is open until its key has a file. Read in this order, it cannot escape both.
-        let open = self.open_entries()?.into_iter().rfind(has_key);
-        let (name, Some(seq)) = self.key_file(key, None)? else {
-            let Some(open) = open else { return Ok(None) };
-            return Ok((self.state(open.seq())? != State::Dead).then_some(open));
-        };
-        let entry = self.entry(seq)?.filter(has_key);
-        entry.map(Some).ok_or_else(|| self.damaged(&name, format!("seq {seq} has no payment with this key")))
+        let open = self.open_entries()?.into_iter().filter_map(|entry| Some((entry.key.clone()?, entry)));
+        let (mut open, mut found) = (open.collect::<BTreeMap<_, _>>(), Vec::new());
+        for key in keys {
+            match (self.key_file(key, None)?, open.remove(*key)) {
+                ((name, Some(seq)), _) => {
+                    let entry = self.entry(seq)?.filter(|entry| entry.key.as_deref() == Some(key));
+                    let lacks_key = || self.damaged(&name, format!("seq {seq} has no payment with this key"));
+                    found.push(entry.ok_or_else(lacks_key)?);
+                }
+                (_, Some(open)) if self.state(open.seq())? != State::Dead => found.push(open),
+                _ => {}
+            }
+        }
+        Ok(found)
     }
 
     /// The receipt at `seq`. It was verified before it was written.
@@ -305,8 +318,17 @@ impl Journal {
         if self.state(seq)? == State::Signed {
             return self.create(&file(seq, "accepted"), b"").map(drop);
         }
-        self.advance(seq)?;
-        self.on(&mark(seq), Store::remove)
+        self.close(&[seq])
+    }
+
+    /// Records that a caller has received the outcomes at these seqs. A payment without one stays open.
+    pub(crate) fn close(&self, seqs: &[Seq]) -> Result<()> {
+        let mut ended = BTreeMap::new();
+        for &seq in seqs {
+            ended.extend((self.state(seq)? != State::Signed).then(|| (seq, mark(seq))));
+        }
+        ended.last_key_value().map_or(Ok(()), |(seq, _)| self.advance(*seq))?;
+        self.on("open", |store, _| store.remove(&ended.into_values().collect::<Vec<_>>()))
     }
 
     /// Claims the open payment at `seq` while this journal or a clone of it exists. `false` if it is claimed already, or not open.
@@ -322,13 +344,19 @@ impl Journal {
         Ok(self.on(&mark(seq), Store::try_lock)?.is_some())
     }
 
-    /// Completes the recording of a payment, which a crash may have interrupted. After `Ok` it may be sent.
-    pub(crate) fn secure(&self, entry: &Entry) -> Result<()> {
-        self.on(&file(entry.seq(), "payment"), Store::sync)?;
-        let Some(key) = &entry.key else { return Ok(()) };
-        let (name, _) = self.key_file(key, Some(entry.seq()))?;
-        if !self.create(&name, entry.seq().to_string().as_bytes())? && self.read_seq(&name)? != Some(entry.seq()) {
-            return Err(self.damaged(&name, "two payments have its key, so the file system's locks do not work"));
+    /// Completes the recording of payments, which a crash may have interrupted. After `Ok` they may be sent.
+    pub(crate) fn secure(&self, entries: &[Entry]) -> Result<()> {
+        let Some(first) = entries.first() else { return Ok(()) };
+        self.on(&file(first.seq(), "payment"), Store::sync)?;
+        let mut files = Vec::new();
+        for (key, seq) in entries.iter().filter_map(|entry| Some((entry.key.as_ref()?, entry.seq()))) {
+            files.push((self.key_file(key, Some(seq))?.0, seq.to_string()));
+        }
+        let existed = self.create_all(&files)?;
+        for (name, seq) in files.iter().filter(|(name, _)| existed.contains(name)) {
+            if self.read(name, SHORT_FILE_BYTES_MAX)?.as_deref() != Some(seq.as_bytes()) {
+                return Err(self.damaged(name, "two payments have its key, so the file system's locks do not work"));
+            }
         }
         Ok(())
     }
@@ -348,10 +376,10 @@ impl Journal {
         Ok(self.state(seq)? == State::Paid && !self.has(&file(seq, "imported"))?)
     }
 
-    /// Stores a receipt that is verified to be that of the payment at `seq`. All such receipts are equivalent; the first one stays.
-    pub(crate) fn finish(&self, seq: Seq, receipt: &[u8]) -> Result<()> {
-        self.create(&file(seq, "receipt"), receipt)?;
-        self.advance(seq)
+    /// Stores receipts that are verified to be those of the payments at their seqs. A payment's receipts are equivalent; the first one stays.
+    pub(crate) fn finish(&self, receipts: &[(Seq, Vec<u8>)]) -> Result<()> {
+        self.create_all(&receipts.iter().map(|(seq, receipt)| (file(*seq, "receipt"), receipt)).collect::<Vec<_>>())?;
+        receipts.iter().map(|(seq, _)| *seq).max().map_or(Ok(()), |seq| self.advance(seq))
     }
 
     /// Stores what is proven to have taken `seq` instead of its payment.
@@ -423,6 +451,10 @@ impl Journal {
         self.on(name, |store, name| store.create(name, bytes))
     }
 
+    fn create_all(&self, files: &[(String, impl AsRef<[u8]>)]) -> Result<BTreeSet<String>> {
+        self.on(files.first().map_or("", |(name, _)| name), |store, _| store.create_all(files))
+    }
+
     /// Does something with a file, and names the file in the error.
     fn on<T>(&self, name: &str, act: impl FnOnce(&Store, &str) -> io::Result<T>) -> Result<T> {
         act(&self.store, name).map_err(|source| JournalError::File { path: self.store.path(name), source })
@@ -443,28 +475,41 @@ impl LockedJournal {
     ///
     /// Fails with [`JournalError::OtherPayment`] if the seq was ever assigned to another payment.
     pub fn record(&self, entry: Entry) -> Result<Entry> {
-        let (journal, payment) = (&self.journal, &entry.signed.payment);
-        if !journal.owns(&entry.signed) {
-            return Err(JournalError::Foreign {
-                network: payment.network,
-                payer: hex::encode(payment.payer.address().0),
-            });
+        Ok(self.record_all(slice::from_ref(&entry))?.pop().unwrap_or(entry))
+    }
+
+    /// The same for payments in seq order, with the syncs of one. A crash may leave only the first ones.
+    pub(crate) fn record_all(&self, entries: &[Entry]) -> Result<Vec<Entry>> {
+        let (journal, mut marks, mut files, mut first_new) = (&self.journal, Vec::new(), Vec::new(), None);
+        for entry in entries {
+            let (payment, name) = (&entry.signed.payment, file(entry.seq(), "payment"));
+            if !journal.owns(&entry.signed) {
+                let payer = hex::encode(payment.payer.address().0);
+                return Err(JournalError::Foreign { network: payment.network, payer });
+            }
+            if !journal.has(&name)? {
+                marks.push((mark(payment.seq), b""));
+                first_new.get_or_insert(payment.seq);
+            }
+            let key = entry.key.as_ref().map(|key| hex::encode(key) + "\n").unwrap_or_default();
+            files.push((name, format!("{}\n{key}", hex::encode(entry.signed.to_bytes()))));
         }
-        let (seq, name) = (payment.seq, file(payment.seq, "payment"));
-        if !journal.has(&name)? {
-            // Open and claimed first: no crash hides the payment, and no other call takes it for a leftover.
-            journal.create(&mark(seq), b"")?;
-            journal.claim(seq)?;
-        }
-        let key = entry.key.as_ref().map(|key| hex::encode(key) + "\n").unwrap_or_default();
-        if journal.create(&name, format!("{}\n{key}", hex::encode(entry.signed.to_bytes())).as_bytes())? {
-            return Ok(entry);
-        }
-        match journal.entry(seq)? {
-            Some(held) if held.signed.payment == *payment && (entry.key.is_none() || held.key == entry.key) => Ok(held),
-            Some(held) => Err(JournalError::OtherPayment { seq, held: held.id(), wanted: entry.id() }),
-            None => Err(journal.damaged(&name, "it was deleted while being read")),
-        }
+        // Open and claimed first: no crash hides a payment, and no other call takes it for a leftover. The marks share one lock.
+        journal.create_all(&marks)?;
+        first_new.map(|seq| journal.claim(seq)).transpose()?;
+        let existed = journal.create_all(&files)?;
+        let on_disk = |(entry, (name, _)): (&Entry, &(String, String))| {
+            if !existed.contains(name) {
+                return Ok(entry.clone());
+            }
+            let held = journal.entry(entry.seq())?;
+            let held = held.ok_or_else(|| journal.damaged(name, "it was deleted while being read"))?;
+            if held.signed.payment == entry.signed.payment && (entry.key.is_none() || held.key == entry.key) {
+                return Ok(held);
+            }
+            Err(JournalError::OtherPayment { seq: entry.seq(), held: held.id(), wanted: entry.id() })
+        };
+        entries.iter().zip(&files).map(on_disk).collect()
     }
 }
 

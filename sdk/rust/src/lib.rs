@@ -62,7 +62,7 @@ pub use presence::{Presence, PresenceSession};
 pub use signer::{CloneSigner, Signer, Signing};
 pub use smt_types::registry::program_hash;
 pub use smt_types::{Currency, Digest};
-pub use wallet::{OpenPayment, Stage, Wallet};
+pub use wallet::{OpenPayment, Payout, Stage, Wallet};
 pub use watch::Watch;
 
 /// What the locks of this crate guard is valid at every step, so a panic of another thread does not matter.

@@ -174,7 +174,7 @@ impl Network {
             return self.credit(receipt).map(|(_, credit)| credit).map_err(|error| bad(error.message));
         }
         let (_, shown) = self.verify(receipt).map_err(|error| bad(error.to_string()))?;
-        Ok(Payment::new(self.prefix(), &shown, receipt.to_vec()))
+        Ok(Payment::new(self.prefix(), shown.payment(), shown.epoch(), receipt.to_vec()))
     }
 
     /// Verifies a history receipt, and returns it with the record that it proves.
@@ -212,7 +212,7 @@ impl Network {
     /// Verifies what an endpoint has sent as the receipt of payment `id`.
     pub(crate) fn receipt_of(&self, id: PaymentId, receipt: &[u8]) -> Result<Payment> {
         let (_, shown) = self.verify(receipt).map_err(|error| bad_reply(error.to_string()))?;
-        let payment = Payment::new(self.prefix(), &shown, receipt.to_vec());
+        let payment = Payment::new(self.prefix(), shown.payment(), shown.epoch(), receipt.to_vec());
         let is_its = payment.id == id.0.to_hex();
         if is_its { Ok(payment) } else { Err(bad_reply("the endpoint has sent the receipt of another payment")) }
     }

@@ -1,9 +1,8 @@
 //! A payment as its receipt proves it.
 
 use crate::{Address, Error, Prefix};
-use smt_types::Epoch;
 use smt_types::credit::{Content, Credit};
-use smt_types::receipt::FinalPayment;
+use smt_types::{Epoch, SignedPayment};
 
 /// A final payment of a key or an object, or an object's reply to one. Its fields come from receipts that were verified against the
 /// genesis, except for the last three.
@@ -56,16 +55,16 @@ impl From<Refusal> for Error {
 }
 
 impl Payment {
-    pub(crate) fn new(prefix: Prefix, shown: &FinalPayment, receipt: Vec<u8>) -> Payment {
-        let payment = &shown.payment().payment;
+    pub(crate) fn new(prefix: Prefix, signed: &SignedPayment, epoch: Epoch, receipt: Vec<u8>) -> Payment {
+        let payment = &signed.payment;
         Payment {
-            id: shown.id().0.to_hex(),
+            id: payment.id().0.to_hex(),
             payer: Address::new(prefix, payment.payer.address()),
             payee: Address::new(prefix, payment.payee),
             amount: payment.amount.0,
             memo: payment.memo.to_vec(),
             seq: payment.seq.0,
-            epoch: shown.epoch().0,
+            epoch: epoch.0,
             receipt,
             answer: None,
             refusal: None,

@@ -1,7 +1,7 @@
 //! What signs payments and calls: a [`Key`] in memory, or a device or service that keeps the secret to itself.
 
 use crate::{Address, Error, Key, Prefix, Result};
-use smt_types::{Digest, PublicKey, Signature};
+use smt_types::{Checker as _, Digest, PublicKey, RealChecker, Signature};
 use std::pin::Pin;
 use std::sync::Arc;
 
@@ -87,13 +87,21 @@ impl Checked {
     }
 
     pub(crate) async fn sign(&self, id: Digest) -> Result<Signature> {
-        let signature = Signature(self.signer.sign(id.0).await?);
-        if !self.public()?.verify(&id.0, &signature) {
+        Ok(self.sign_all(&[id]).await?[0])
+    }
+
+    /// One signature for each id. Verifying them together takes less than half the time.
+    pub(crate) async fn sign_all(&self, ids: &[Digest]) -> Result<Vec<Signature>> {
+        let (public, mut signed) = (self.public()?, Vec::new());
+        for id in ids {
+            signed.push((public, *id, Signature(self.signer.sign(id.0).await?)));
+        }
+        if !RealChecker.check_all(&signed) {
             return Err(Error::new(
                 "bad_signature",
                 "the signer's signature does not fit its public key; nothing was sent",
             ));
         }
-        Ok(signature)
+        Ok(signed.into_iter().map(|(_, _, signature)| signature).collect())
     }
 }

@@ -2,19 +2,32 @@
 //!
 //! A file is written and synced under a temporary name in `tmp`, gets its name, and then its directory is synced. [`Store::create`]
 //! names it with a hard link, which fails if the name exists, so two processes never overwrite each other.
+//!
+//! Syncing each of many files would take long. So [`Store::create_all`] writes their contents into one *pack* in `packs`, and links all
+//! their names to one small file that points to it. A pack begins with a row for each name: 16 bytes of the name's hash, and the offset and
+//! length of its content (u32, little endian).
 
 use crate::durable::{make_dir, sync_dir};
 use crate::key::random;
 use crate::lock;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, ErrorKind, Read as _, Write as _};
+use std::io::{self, ErrorKind, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 /// A temporary file of this age was left by a crash. If its writer lives after all, the write fails.
 const ABANDONED: Duration = Duration::from_secs(3_600);
+
+/// Most names of one file. NTFS allows 1,024.
+const LINKS_MAX: usize = 1_000;
+
+/// Begins a file that points to a pack. The pack's name follows, as 16 bytes.
+const POINTER: &[u8] = b"this is in pack ";
+
+/// The length of a pack's row.
+const ROW_BYTES: usize = 24;
 
 /// A directory. Names are paths relative to it.
 #[derive(Clone, Debug)]
@@ -79,8 +92,10 @@ impl Store {
             return Ok(lock(memory).files.get(&self.path(name)).cloned());
         }
         let Some(file) = existing(File::open(self.path(name)))? else { return Ok(None) };
-        let mut bytes = Vec::new();
-        file.take(max as u64 + 1).read_to_end(&mut bytes)?;
+        let mut bytes = read_up_to(&file, max + 1)?;
+        if let Some(pack) = bytes.strip_prefix(POINTER) {
+            bytes = unpack(&File::open(self.path(&pack_file(pack)))?, name, max + 1)?;
+        }
         if bytes.len() > max {
             return Err(io::Error::new(ErrorKind::FileTooLarge, format!("longer than {max} bytes")));
         }
@@ -101,22 +116,55 @@ impl Store {
 
     /// Writes a file unless the name exists, and tells whether it did. Either way the name is durable afterwards.
     pub(crate) fn create(&self, name: &str, bytes: &[u8]) -> io::Result<bool> {
-        let path = self.path(name);
-        if let Some(memory) = &self.memory {
-            let files = &mut lock(memory).files;
-            return Ok(!files.contains_key(&path) && files.insert(path, bytes.to_vec()).is_none());
+        Ok(self.create_all(&[(name.to_owned(), bytes)])?.is_empty())
+    }
+
+    /// Like [`create`](Self::create) for files of one directory, with a few syncs in all. Returns the names that have existed. A crash may
+    /// leave only the first ones. Files that were written together share their lock.
+    pub(crate) fn create_all(&self, files: &[(String, impl AsRef<[u8]>)]) -> io::Result<BTreeSet<String>> {
+        let (mut absent, mut existed) = (Vec::new(), BTreeSet::new());
+        for (name, bytes) in files {
+            let is_new = match &self.memory {
+                Some(memory) => {
+                    let (files, path) = (&mut lock(memory).files, self.path(name));
+                    !files.contains_key(&path) && files.insert(path, bytes.as_ref().to_vec()).is_none()
+                }
+                None => !self.has(name)?,
+            };
+            absent.extend(is_new.then_some((name.as_str(), bytes.as_ref())));
+            existed.extend((!is_new).then(|| name.clone()));
         }
-        let is_new = !path.try_exists()? && {
-            let temporary = self.prepare(&path, bytes)?;
-            let linked = fs::hard_link(&temporary, &path);
-            crash::point()?;
+        let Some((first, _)) = files.first().filter(|_| self.memory.is_none()) else { return Ok(existed) };
+        for part in absent.chunks(LINKS_MAX) {
+            let are_equal = part.iter().all(|(_, bytes)| *bytes == part[0].1);
+            let content = if are_equal { part[0].1.to_vec() } else { self.pack(part)? };
+            let temporary = self.prepare(&self.path(first), &content)?;
+            let linked = part.iter().try_for_each(|(name, _)| match fs::hard_link(&temporary, self.path(name)) {
+                Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+                    existed.insert(name.to_string());
+                    Ok(())
+                }
+                linked => linked.and_then(|()| crash::point()),
+            });
             fs::remove_file(&temporary)?;
-            match linked {
-                Err(error) if error.kind() == ErrorKind::AlreadyExists => false,
-                linked => linked.map(|()| true)?,
+            linked?;
+        }
+        self.sync(first).map(|()| existed)
+    }
+
+    /// Writes a pack durably, and returns the content of a file that points to it.
+    fn pack(&self, files: &[(&str, &[u8])]) -> io::Result<Vec<u8>> {
+        let (mut rows, mut contents, id) = (Vec::new(), Vec::new(), random::<16>());
+        for (name, bytes) in files {
+            let place = [ROW_BYTES * files.len() + contents.len(), bytes.len()];
+            rows.extend(&blake3::hash(name.as_bytes()).as_bytes()[..16]);
+            for number in place {
+                rows.extend(u32::try_from(number).map_err(io::Error::other)?.to_le_bytes());
             }
-        };
-        self.sync(name).map(|()| is_new)
+            contents.extend_from_slice(bytes);
+        }
+        self.replace(&pack_file(&id), &[rows, contents].concat())?;
+        Ok([POINTER, &id].concat())
     }
 
     /// Writes a file, or replaces it.
@@ -129,13 +177,15 @@ impl Store {
         self.sync(name)
     }
 
-    /// Removes a file, if it exists.
-    pub(crate) fn remove(&self, name: &str) -> io::Result<()> {
-        match &self.memory {
-            Some(memory) => drop(lock(memory).files.remove(&self.path(name))),
-            None => drop(existing(fs::remove_file(self.path(name)))?),
+    /// Removes files of one directory, if they exist.
+    pub(crate) fn remove(&self, names: &[String]) -> io::Result<()> {
+        for path in names.iter().map(|name| self.path(name)) {
+            match &self.memory {
+                Some(memory) => drop(lock(memory).files.remove(&path)),
+                None => drop(existing(fs::remove_file(path))?),
+            }
         }
-        self.sync(name)
+        names.first().map_or(Ok(()), |name| self.sync(name))
     }
 
     /// Makes a name durable, or its removal.
@@ -188,6 +238,25 @@ impl Store {
         file.sync_all()?;
         Ok(temporary)
     }
+}
+
+fn pack_file(id: &[u8]) -> String {
+    format!("packs/{}", hex::encode(id))
+}
+
+/// The content that a pack has for a name, up to `max` bytes.
+fn unpack(mut pack: &File, name: &str, max: usize) -> io::Result<Vec<u8>> {
+    let (rows, hash) = (read_up_to(pack, LINKS_MAX * ROW_BYTES)?, blake3::hash(name.as_bytes()));
+    let row = rows.chunks_exact(ROW_BYTES).find(|row| row[..16] == hash.as_bytes()[..16]);
+    let row = row.ok_or_else(|| io::Error::new(ErrorKind::InvalidData, "its pack does not contain it"))?;
+    let number = |at: usize| u32::from_le_bytes([row[at], row[at + 1], row[at + 2], row[at + 3]]);
+    pack.seek(SeekFrom::Start(number(16).into()))?;
+    read_up_to(pack, max.min(number(20) as usize))
+}
+
+fn read_up_to(file: &File, max: usize) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    file.take(max as u64).read_to_end(&mut bytes).map(|_| bytes)
 }
 
 fn existing<T>(outcome: io::Result<T>) -> io::Result<Option<T>> {

@@ -1,6 +1,9 @@
 //! Payments that happen at most once. The rules are in [`send`](crate::send).
 
+mod payouts;
 mod relay;
+
+pub use payouts::Payout;
 
 use crate::connection::PATIENCE;
 use crate::endpoint::Query;
@@ -196,11 +199,13 @@ impl Wallet {
         let endpoint = &Relay::new(&self.connection, patience.deadline);
         let sender = Sender { endpoint, network: &network, journal, on_resend: &|_, _| {} };
         let finished = sender.finish(patience).await.map_err(|error| unsigned(error, endpoint))?;
+        let mut ended = Vec::new();
         let hand_over = |(entry, sent): (Entry, _)| {
-            let outcome = received(&sender.journal, sent, entry.key.as_deref(), endpoint);
-            (OpenPayment::new(&network, &entry), outcome)
+            (OpenPayment::new(&network, &entry), received(sent, entry.key.as_deref(), endpoint, &mut ended))
         };
-        Ok(finished.into_iter().map(hand_over).collect())
+        let finished = finished.into_iter().map(hand_over).collect();
+        drop(sender.journal.close(&ended));
+        Ok(finished)
     }
 
     /// Waits until a payment has reached a stage. Fails with the refusal if the payee is an object that refuses it.
@@ -273,7 +278,10 @@ impl Wallet {
             Some(payment) => self.with_timeout(patience.left()).reach(payment, wait).await,
             None => Ok(()),
         };
-        let payment = received(&sender.journal, sent, key, endpoint)?;
+        let mut ended = Vec::new();
+        let payment = received(sent, key, endpoint, &mut ended);
+        drop(sender.journal.close(&ended));
+        let payment = payment?;
         if let Err(error) = reached {
             let text = format!("the payment is final, so do not repeat it; waiting for more has failed: {error}");
             let paid = Error { stage: Some(Progress::Final.word().into()), ..Error::new("paid", text) };
@@ -337,9 +345,10 @@ impl From<JournalError> for Error {
     }
 }
 
-/// The caller's result. An outcome counts as received from here on, so nothing may be awaited afterwards: a caller who drops the future
-/// there would lose it, and pay again.
-fn received(journal: &Journal, sent: Result<Sent, SendError>, key: Option<&str>, relay: &Relay) -> Result<Payment> {
+/// The caller's result. If it is an outcome, its seq is added to `ended`, which the caller closes in the journal. Nothing may be awaited
+/// after that: a caller who drops the future there would lose the outcome, and pay again. The outcome is true even if closing fails. The
+/// payment then stays open, and the call that gets it next sees that it is replayed.
+fn received(sent: Result<Sent, SendError>, key: Option<&str>, relay: &Relay, ended: &mut Vec<Seq>) -> Result<Payment> {
     let (seq, outcome) = match sent {
         Ok(Sent { entry, paid, resumed, .. }) => {
             let paid = paid.expect("a payment that has reached `final` has a receipt");
@@ -361,8 +370,7 @@ fn received(journal: &Journal, sent: Result<Sent, SendError>, key: Option<&str>,
             return Err(about(Error::passing("outcome_unknown", text), seq, &id.0.to_hex(), key));
         }
     };
-    // The outcome is true even if this fails. The payment then stays open, and whoever gets it next sees that it is replayed.
-    drop(journal.reported(seq));
+    ended.push(seq);
     outcome
 }
 
@@ -409,7 +417,9 @@ mod tests {
         }
         let wallet = Wallet::in_memory(&Connection::new(["ws://localhost"]).unwrap(), &Key::make());
         let payee = Key::make().address(Prefix::Dev);
-        for bytes in [size(wallet.pay(payee, 1, "", Stage::Final)), size(wallet.finish_payments())] {
+        for bytes in
+            [size(wallet.pay(payee, 1, "", Stage::Final)), size(wallet.pay_many(&[])), size(wallet.finish_payments())]
+        {
             assert!(bytes < 16 << 10, "{bytes} bytes");
         }
     }

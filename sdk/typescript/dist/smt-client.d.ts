@@ -848,6 +848,23 @@ interface PayOptions extends WaitOptions {
     /** By default `final` if the payee is a key. A payment to an object waits for the object's outcome, unless this is `final`. */
     wait?: Stage;
 }
+/** One payment of `payMany`. The fields are those of `pay`. */
+interface Payout {
+    payee: Address;
+    amount: bigint;
+    idempotencyKey: string;
+    memo?: string | Uint8Array;
+}
+/** `timeout` applies to each run of 1,000 payments, and is 30 seconds by default. */
+type PayManyOptions = Pick<PayOptions, "idempotencyPeriod" | "timeout" | "signal">;
+/** What has become of a payout: either `payment`, or the `error` that `pay` would have thrown. */
+type PayoutResult = {
+    payment: Payment;
+    error?: undefined;
+} | {
+    payment?: undefined;
+    error: SmtError;
+};
 /** The options of buying gas or storage. */
 interface BuyOptions extends WaitOptions {
     /** A key gets it in the shard of this address. By default that is the endpoint's shard. */
@@ -880,7 +897,8 @@ interface FinishedPayment {
  *
  * A payment is in the journal before it leaves the process, and is only ever resent as the same bytes. It is paid once its receipt is
  * verified against the genesis, and void once a proof shows that something else has taken its seq. Nothing else that an endpoint says
- * ends it. Payments go one after the other, so an open one is finished before the next is signed.
+ * ends it. Payments go in runs, which are signed, stored and submitted together, and an open run is finished before the next is signed.
+ * A single payment is a run of one.
  *
  * A wallet needs the verified network: without the connection's option `genesis` it works only on development networks (`no_genesis`).
  */
@@ -911,6 +929,17 @@ declare class Wallet {
      * is on its way back.
      */
     pay(payee: Address, amount: bigint, options?: PayOptions): Promise<Payment>;
+    /**
+     * Makes many payments, much faster than `pay` would, and returns the payment or the error of each, in the order of the list. Repeat the
+     * call until no error is retryable: with one journal, no idempotency key is paid twice.
+     *
+     * It signs, stores and submits up to 1,000 payments at once. So do not use the same keys on another device meanwhile, because a signed
+     * payment cannot be withdrawn.
+     *
+     * It throws only if it has signed nothing. It first checks each payout, and that the account can afford all that are unpaid. For an
+     * invalid one, the details have its `index`.
+     */
+    payMany(payouts: readonly Payout[], options?: PayManyOptions): Promise<PayoutResult[]>;
     /** The payments whose outcome no caller has received, by seq. Those that a call is sending now are among them. */
     openPayments(options?: WaitOptions): Promise<OpenPayment[]>;
     /**
@@ -958,3 +987,4 @@ export { Journal };
 export { type Currency, type Network, type Prices, verifyGenesis };
 export { type FinalPayment, type Refusal };
 export { type BuyOptions, type FinishedPayment, type OpenPayment, type Payment, type PayOptions, type Stage, Wallet, type WalletOptions };
+export { type PayManyOptions, type Payout, type PayoutResult };

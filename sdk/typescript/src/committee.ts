@@ -5,6 +5,7 @@ import { bytesToNumberBE, equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes } from "@noble/hashes/utils.js";
 import { element } from "./element.js";
 import { digest, little } from "./key.js";
+import { memoized } from "./memo.js";
 import { need, type Reader } from "./reader.js";
 
 export const REPLICAS_MAX = 27;
@@ -21,6 +22,8 @@ export const shardWord = (shard: number, level: number): string => (level === 0 
 /** Checks a signature as the node does: by ZIP-215, and without keys of small order. Stricter rules would refuse payments that are final. */
 export const isSigned = (signature: Uint8Array, message: Uint8Array, key: Uint8Array): boolean =>
   ed25519.verify(signature, message, key, { zip215: true }) && !ed25519.Point.fromBytes(key, true).isSmallOrder();
+
+const hasSigned = memoized(256, (signature, message, key) => isSigned(signature, message, key));
 
 /** A snapshot header, in part. */
 export interface Header {
@@ -109,7 +112,7 @@ export class Committee {
     signatures.forEach(({ replica, signature }, place) => {
       const record = this.members[replica];
       need(record && replica > (signatures[place - 1]?.replica ?? -1), "its signers are out of order");
-      need(isSigned(signature, message(place), record.subarray(0, 32)), `replica ${replica} has not signed`);
+      need(hasSigned(signature, message(place), record.subarray(0, 32)), `replica ${replica} has not signed`);
     });
   }
 

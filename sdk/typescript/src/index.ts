@@ -25,3 +25,4 @@ export { Journal } from "./journal.js";
 export { type Currency, type Network, type Prices, verifyGenesis } from "./network.js";
 export { type FinalPayment, type Refusal } from "./receipt.js";
 export { type BuyOptions, type FinishedPayment, type OpenPayment, type Payment, type PayOptions, type Stage, Wallet, type WalletOptions } from "./wallet.js";
+export { type PayManyOptions, type Payout, type PayoutResult } from "./wallet.js";

@@ -89,6 +89,7 @@ function guarded(shelf: Shelf, place: string, scope: string): Shelf {
   return {
     get: (name) => known().then(() => shelf.get(name)).catch(failed),
     add: (name, text) => known().then(() => shelf.add(name, text)).catch(failed),
+    addAll: (names, text) => known().then(() => shelf.addAll(names, text)).catch(failed),
     remove: (name) => shelf.remove(name).catch(failed),
     list: () => known().then(() => shelf.list()).catch(failed),
     sync: () => shelf.sync().catch(failed),

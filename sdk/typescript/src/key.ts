@@ -3,6 +3,7 @@ import { blake3 } from "@noble/hashes/blake3.js";
 import { bytesToHex, concatBytes, hexToBytes, isBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { bech32m } from "@scure/base";
 import { SmtError } from "./error.js";
+import { nativeSigner } from "./native.js";
 import { bindMethods } from "./reactive.js";
 
 /** H(domain, bytes) of `docs/reference/formats.md`. */
@@ -26,6 +27,7 @@ export interface Signer {
 /** An ed25519 key in memory. Anyone who has its secret can pay and call in its name. It works on pages without TLS too, unlike `BrowserKey`. */
 export class Key implements Signer {
   readonly #secret: Uint8Array;
+  #sign?: (id: Uint8Array) => Uint8Array;
   readonly publicKey: Uint8Array;
 
   private constructor(secret: Uint8Array) {
@@ -55,7 +57,8 @@ export class Key implements Signer {
   }
 
   sign(id: Uint8Array): Uint8Array {
-    return ed25519.sign(id, this.#secret);
+    this.#sign ??= nativeSigner(this.#secret) ?? ((id) => ed25519.sign(id, this.#secret));
+    return this.#sign(id);
   }
 }
 

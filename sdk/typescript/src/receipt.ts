@@ -4,6 +4,7 @@ import { bytesToHex, concatBytes } from "@noble/hashes/utils.js";
 import { HAND_OVERS_MAX, isSigned, readHandOver, REPLICAS_MAX, shardOf, type Succession } from "./committee.js";
 import type { Address } from "./form.js";
 import { addressText, digest } from "./key.js";
+import { memoized } from "./memo.js";
 import { accountOf, memoTextOf, readPayment } from "./payment.js";
 import { need, Reader } from "./reader.js";
 
@@ -51,8 +52,13 @@ export interface Authority {
 const BATCH_COUNT_MAX = 1024;
 const SIBLINGS_MAX = 10;
 
-/** Throws unless the receipt shows a final payment. @internal */
-export function readReceipt(receipt: Uint8Array, authority: Authority): FinalPayment {
+const headerDigest = memoized(16, (header) => digest("smt 2026-11-20 batch header", header));
+const appliedDigest = memoized(256, (...parts) => digest("smt 2026-11-20 applied", concatBytes(...parts)));
+const nodeDigest = memoized(256, (left, right) => digest("smt 2026-11-20 batch node", concatBytes(left, right)));
+const payerOf = memoized(16, (publicKey) => accountOf(publicKey));
+
+/** Throws unless the receipt shows a final payment. `own`: a signed payment whose signature is known to be valid. @internal */
+export function readReceipt(receipt: Uint8Array, authority: Authority, own?: Uint8Array): FinalPayment {
   const { network, address_prefix, level } = authority;
   const reader = new Reader(receipt);
   need(reader.number(4) === network && reader.number(1) === level, "it is of another network");
@@ -60,7 +66,7 @@ export function readReceipt(receipt: Uint8Array, authority: Authority): FinalPay
   reader.take(8);
   const [root, count] = [reader.take(32), reader.number(2)];
   reader.take(8 + 17);
-  const header = digest("smt 2026-11-20 batch header", reader.since(0));
+  const header = headerDigest(reader.since(0));
 
   const { id, payerKey, payee, amount, memo, seq, ...payment } = readPayment(reader);
   need(payment.network === network, "the payment is of another network");
@@ -77,15 +83,15 @@ export function readReceipt(receipt: Uint8Array, authority: Authority): FinalPay
     need(((bits[index >> 3]! >> (index & 7)) & 1) === 1, `replica ${replica} has not applied the payment`);
     need(count % 8 === 0 || bits.at(-1)! >> count % 8 === 0, "it has spare bits");
     const open = reader.u64();
-    const applied = digest("smt 2026-11-20 applied", concatBytes(named, header, reader.since(start)));
+    const applied = appliedDigest(named, header, reader.since(start));
     return { replica, open, applied, signature: reader.take(64) };
   });
   const handOvers = reader.list(HAND_OVERS_MAX, () => readHandOver(reader));
   reader.end();
 
-  const payer = accountOf(payerKey);
+  const payer = payerOf(payerKey);
   need(shardOf(payer, level) === shard, "the payer is in another shard");
-  need(isSigned(payment.signature, id, payerKey), "the payer has not signed");
+  need((own && equalBytes(own, payment.bytes)) || isSigned(payment.signature, id, payerKey), "the payer has not signed");
 
   const chain = authority.succession(shard).follow(handOvers);
   const newest = chain.at(-1)!;
@@ -119,7 +125,7 @@ function batchRoot(payment: Uint8Array, index: number, count: number, siblings: 
     if (place % 2 === 0 && place === width - 1) continue;
     const sibling = siblings[used++];
     need(sibling, "its path is too short");
-    node = digest("smt 2026-11-20 batch node", place % 2 ? concatBytes(sibling, node) : concatBytes(node, sibling));
+    node = place % 2 ? nodeDigest(sibling, node) : nodeDigest(node, sibling);
   }
   need(used === siblings.length, "its path is too long");
   return node;

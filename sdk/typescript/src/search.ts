@@ -1,4 +1,4 @@
-// Searches an account's earlier seqs for the payment of an idempotency key, which another device may have made.
+// Searches an account's earlier seqs for the payments of idempotency keys, which another device may have made.
 //
 // The key determines the payment's nonce. The search walks back from the seq that would be signed, and passes a seq only if the journal has
 // paid it, or with a verified receipt or seq proof. It ends at seq 0, or at a payment that is older than the period.
@@ -13,7 +13,7 @@ import { isOfEndpoint, SmtError } from "./error.js";
 import { addressText, digest } from "./key.js";
 import type { Network } from "./network.js";
 import { readPayment, type SignedPayment } from "./payment.js";
-import { type Entry, type PaymentLog, VOID } from "./payment-log.js";
+import { type Entry, type PaymentLog, type Run, VOID } from "./payment-log.js";
 import { provenConsumer } from "./proof.js";
 import { bytesOf, need, Reader } from "./reader.js";
 import { readReceipt } from "./receipt.js";
@@ -56,7 +56,7 @@ export interface Found {
 export const nonceOf = (publicKey: Uint8Array, key: string): Uint8Array =>
   digest("smt 2026-12-30 idempotency key", concatBytes(publicKey, utf8ToBytes(key))).slice(0, 8);
 
-/** One search. */
+/** One search, for any number of nonces. */
 export class Search {
   /** An epoch that has passed. */
   #epoch = 0;
@@ -65,20 +65,26 @@ export class Search {
   #isWorthStoring = false;
   /** All seqs from here on are passed. */
   #reached = 0;
+  /** The nonces that are not found yet, in hex. */
+  #wanted = new Set<string | undefined>();
+  /** The payments with such nonces that were fetched, by seq. They count once the search reaches them. */
+  readonly #fetched = new Map<number, Found>();
+  readonly #found = new Map<string, Found>();
 
-  /** `last` is the newest entry of the journal. */
+  /** `last` is the newest run of the journal. */
   constructor(
     private readonly connection: Endpoints,
     private readonly network: Network,
     private readonly certifier: Certifier,
     private readonly log: PaymentLog,
-    private readonly last: Entry | undefined,
+    private readonly last: Run | undefined,
     private readonly account: Uint8Array,
     private readonly deadline: Deadline,
   ) {}
 
-  /** The payment with this nonce below the seq `next`. If it returns nothing, there is none within the period. */
-  async find(next: bigint, nonce: Uint8Array, periodMs: number): Promise<Found | undefined> {
+  /** The payments below the seq `next` that have one of these nonces (in hex), by nonce. The others are unused within the period. */
+  async find(next: bigint, nonces: string[], periodMs: number): Promise<Map<string, Found>> {
+    this.#wanted = new Set(nonces);
     await this.#recall();
     let pruned = 0;
     const failed = (error: unknown) => {
@@ -87,7 +93,8 @@ export class Search {
     };
     this.#reached = Number(next);
     try {
-      return await this.connection.repeat(() => this.#walk(Number(next), bytesToHex(nonce), this.#epochsIn(periodMs)).catch(failed), this.deadline);
+      await this.connection.repeat(() => this.#walk(Number(next), this.#epochsIn(periodMs)).catch(failed), this.deadline);
+      return this.#found;
     } catch (error) {
       if (!(error instanceof SmtError) || error.is("closed", "cancelled", "store")) throw error;
       const seq = String(this.#reached - 1);
@@ -110,20 +117,21 @@ export class Search {
   }
 
   /** Makes one attempt. */
-  async #walk(next: number, nonce: string, epochs: number): Promise<Found | undefined> {
+  async #walk(next: number, epochs: number): Promise<void> {
     let [settledBy, passed, hasEpoch, at] = [NEVER, 0, false, 0];
-    for (this.#reached = next; this.#reached > 0 && settledBy + epochs > this.#epoch; ) {
+    for (this.#reached = next; this.#wanted.size > 0 && this.#reached > 0 && settledBy + epochs > this.#epoch; ) {
       this.deadline.check();
       const span = this.#spans[at];
       const floor = span?.end ?? 0;
       if (span && span.first >= this.#reached) {
         at++;
+      } else if (span && floor >= this.#reached && this.#wanted.has(span.nonce)) {
+        if (!this.#fetched.has(span.first)) await this.#fetch(Math.min(PAGE_MAX, this.#wanted.size, this.#reached));
+        const found = this.#fetched.get(span.first);
+        need(found, "it has no receipt");
+        this.#wanted.delete(span.nonce);
+        this.#found.set(span.nonce!, found);
       } else if (span && floor >= this.#reached) {
-        if (span.nonce === nonce) {
-          const [found] = (await this.#fetch(1)).found;
-          need(found, "it has no receipt");
-          return found;
-        }
         if (passed++ >= SPANS_MAX) throw new SmtError("unsearched", `other devices have made over ${SPANS_MAX} payments since`);
         [this.#reached, settledBy] = [span.first, span.epoch];
       } else {
@@ -131,19 +139,20 @@ export class Search {
         if (own) this.#spans.splice(at, 0, own);
         // With a newer epoch, the last span may turn out to be old enough.
         else if (!hasEpoch) hasEpoch = await this.#learnEpoch();
-        else this.#spans.splice(at, 0, ...(await this.#fetch(Math.min(PAGE_MAX, this.#reached - floor))).spans);
+        else this.#spans.splice(at, 0, ...(await this.#fetch(Math.min(PAGE_MAX, this.#reached - floor))));
       }
     }
-    return undefined;
   }
 
   /** The span of the journal's own payments that come next, down to `floor`. The journal knows their keys. */
   async #own(floor: number): Promise<Span | undefined> {
     const end = this.#reached;
     let [first, receipt] = [end, ""];
-    for (let entry = this.last; first > floor; first--) {
-      entry = await this.log.withSeq(BigInt(first - 1), entry);
-      const outcome = entry && (await this.log.outcome(entry));
+    for (let [run, outcomes] = [this.last, new Map<Entry, string>()]; first > floor; first--) {
+      const holder = await this.log.runAt(BigInt(first - 1), run);
+      if (!holder) break;
+      if (holder !== run || first === end) [run, outcomes] = [holder, await this.log.outcomes(holder.entries)];
+      const outcome = outcomes.get(holder.entries[first - 1 - Number(holder.entries[0]!.payment.seq)]!);
       if (outcome === undefined || outcome === VOID) break;
       receipt = outcome;
     }
@@ -158,9 +167,9 @@ export class Search {
     return (this.#isWorthStoring = true);
   }
 
-  /** The spans of the seqs that come next, with their payments: at least one, and at most `limit`. */
-  async #fetch(limit: number): Promise<{ spans: Span[]; found: Found[] }> {
-    const [before, spans, found] = [this.#reached, [] as Span[], [] as Found[]];
+  /** The spans of the seqs that come next: at least one, and at most `limit`. */
+  async #fetch(limit: number): Promise<Span[]> {
+    const [before, spans] = [this.#reached, [] as Span[]];
     const reply = await this.connection.call("smt_getPayerReceipts", { address: this.#address, before: String(before), limit }, this.deadline);
     for (const hex of listField(reply, "receipts").slice(0, limit)) {
       const [bytes, first] = [bytesOf(hex), before - 1 - spans.length];
@@ -168,12 +177,12 @@ export class Search {
       need(payer === this.#address && seq === BigInt(first), "the receipt is of another seq");
       const payment = readPayment(new Reader(bytes.subarray(BATCH_HEADER_BYTES)));
       spans.push({ first, end: first + 1, epoch: Number(epoch), nonce: bytesToHex(payment.nonce) });
-      found.push({ payment, receipt });
+      if (this.#wanted.has(spans.at(-1)!.nonce)) this.#fetched.set(first, { payment, receipt });
     }
-    if (spans.length > 0) return { spans, found };
+    if (spans.length > 0) return spans;
     const header = await this.certifier.header(reply.void, this.deadline);
     need(!provenConsumer(bytesOf(reply.void.proof), header, this.account, BigInt(before - 1)), "it withholds a receipt");
-    return { spans: [{ first: before - 1, end: before, epoch: NEVER }], found };
+    return [{ first: before - 1, end: before, epoch: NEVER }];
   }
 
   get #address(): string {

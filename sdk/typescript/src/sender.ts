@@ -8,18 +8,18 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { Certifier } from "./certifier.js";
 import { shardOf } from "./committee.js";
 import { distrust, type Endpoints, isKind } from "./distrust.js";
-import { SmtError } from "./error.js";
+import { badReply, SmtError } from "./error.js";
 import type { Address } from "./form.js";
 import type { Journal } from "./journal.js";
 import { addressText } from "./key.js";
 import type { Network } from "./network.js";
 import { fetchReply, verifyReply } from "./outcome.js";
-import { accountOf, type SignedPayment } from "./payment.js";
-import { type Entry, PaymentLog, VOID } from "./payment-log.js";
+import { accountOf, MEMO_BYTES_MAX, type SignedPayment } from "./payment.js";
+import { type Entry, PaymentLog, type Run, VOID } from "./payment-log.js";
 import { provenAccount, provenConsumer } from "./proof.js";
 import { bytesOf, isHex, need, verifying } from "./reader.js";
-import type { FinalPayment } from "./receipt.js";
-import { u64Field } from "./reply.js";
+import { type FinalPayment, readReceipt } from "./receipt.js";
+import { listField, u64Field } from "./reply.js";
 import { type Found, Search } from "./search.js";
 import type { Deadline } from "./wait.js";
 
@@ -32,6 +32,29 @@ export interface Account {
   nextSeq: bigint;
 }
 
+/** The proven outcomes of some entries, and why the others have none. */
+export interface Settled {
+  outcomes: Map<Entry, Outcome>;
+  cause?: unknown;
+}
+
+/** The sending of some entries, over any number of attempts. */
+interface Delivery {
+  /** By seq. It may include earlier entries for whose seqs the wanted ones are waiting. */
+  entries: Entry[];
+  wanted: Entry[];
+  /** Those that are proven and stored. */
+  outcomes: Map<Entry, Outcome>;
+  /** Most payments in the next submission. */
+  size: number;
+}
+
+/** Most payments that are signed and submitted together. A node holds 1,024 of one payer. */
+export const RUN_MAX = 1000;
+/** Most payments in a submission if one of them calls a method, because a request has at most 1 MiB. */
+const CALLS_MAX = 400;
+/** A submission that fails as a whole may be too long for the endpoint, so the next one has half as many payments, down to this number. */
+const PART_MIN = 16;
 /** With these errors an endpoint claims that the payment's seq is taken. */
 const TAKEN = ["seq_used", "void", "seq_conflict", "pruned"];
 
@@ -53,14 +76,15 @@ export class Sender {
   /** The account at an endpoint that has applied the journal's finished payments. */
   async account(deadline: Deadline): Promise<Account> {
     const last = await this.log.last();
-    const settled = last ? last.payment.seq + ((await this.log.outcome(last)) ? 1n : 0n) : 0n;
+    const settled = (await this.log.unsettled(last))[0]?.payment.seq ?? seqAfter(last);
     return this.#connection.repeat(() => this.#ask(settled, deadline).catch(distrust), deadline);
   }
 
   /** Finishes the journal's last payment, and returns the account with a next seq that is proven to follow a consumed one. */
-  async prepare(last: Entry | undefined, deadline: Deadline): Promise<Account> {
-    if (last && !(await this.log.outcome(last))) await this.#clear(last, deadline);
-    let proven = last ? last.payment.seq + 1n : 0n;
+  async prepare(last: Run | undefined, deadline: Deadline): Promise<Account> {
+    const unsettled = await this.log.unsettled(last);
+    if (unsettled.length > 0) await this.#clear(unsettled, deadline);
+    let proven = seqAfter(last);
     const attempt = async () => {
       const account = await this.#ask(proven, deadline);
       if (account.nextSeq === proven) return account;
@@ -75,16 +99,23 @@ export class Sender {
     return account;
   }
 
-  /** The payment with this nonce that another device has made below the seq `next`. Throws `outcome_unknown` if the search is incomplete. */
-  search(last: Entry | undefined, next: bigint, nonce: Uint8Array, periodMs: number, deadline: Deadline): Promise<Found | undefined> {
-    return new Search(this.#connection, this.network, this.#certifier, this.log, last, this.#account, deadline).find(next, nonce, periodMs);
+  /** The payments with these nonces that other devices have made below the seq `next`. Throws `outcome_unknown` if the search is incomplete. */
+  search(last: Run | undefined, next: bigint, nonces: string[], periodMs: number, deadline: Deadline): Promise<Map<string, Found>> {
+    return new Search(this.#connection, this.network, this.#certifier, this.log, last, this.#account, deadline).find(next, nonces, periodMs);
   }
 
-  /** Sends an entry's bytes until its outcome is proven, and stores that. Any error leaves it open. */
-  async settle(entry: Entry, deadline: Deadline): Promise<Outcome> {
-    const outcome = (await this.#stored(entry)) ?? (await this.#connection.repeat(() => this.#submit(entry, deadline).catch(distrust), deadline));
-    await this.#store(entry, outcome);
-    return outcome;
+  /**
+   * Sends the entries' bytes until their outcomes are proven, and stores these. Those of `ahead` are sent along if they have lower seqs.
+   * An entry without an outcome stays open.
+   */
+  async settle(entries: Entry[], ahead: Entry[], deadline: Deadline): Promise<Settled> {
+    const delivery = deliveryOf(entries, ahead);
+    try {
+      if (!(await this.#recall(delivery))) await this.#connection.repeat(() => this.#attempt(delivery, deadline).catch(distrust), deadline);
+      return { outcomes: delivery.outcomes };
+    } catch (cause) {
+      return { outcomes: delivery.outcomes, cause };
+    }
   }
 
   /** Waits for the object's reply to an entry's final payment, and stores it. */
@@ -96,17 +127,17 @@ export class Sender {
     return reply;
   }
 
-  /** Gets an earlier payment out of the way. If nodes have deleted its outcome it stays open, but need not block the account for ever. */
-  async #clear(entry: Entry, deadline: Deadline): Promise<void> {
-    const { id, seq } = entry.payment;
+  /** Gets earlier payments out of the way. If nodes have deleted their outcomes they stay open, but need not block the account for ever. */
+  async #clear(entries: Entry[], deadline: Deadline): Promise<void> {
+    const delivery = deliveryOf(entries.slice(-1), entries);
+    const { id, seq } = entries.at(-1)!.payment;
     const passed = async (error: unknown) => {
       if (isKind(error, "pruned") && (await this.#provenNextSeq(deadline)) > seq) return undefined;
       throw error;
     };
     await this.log.sync();
     try {
-      const outcome = await this.#connection.repeat(() => this.#submit(entry, deadline).catch(passed).catch(distrust), deadline);
-      if (outcome) await this.#store(entry, outcome);
+      await this.#connection.repeat(() => this.#attempt(delivery, deadline).catch(passed).catch(distrust), deadline);
     } catch (error) {
       if (!(error instanceof SmtError)) throw error;
       const advice = "A signed payment cannot be withdrawn: if the account cannot afford that one, pay in what is missing";
@@ -115,18 +146,55 @@ export class Sender {
     }
   }
 
-  /** One attempt to get an outcome. */
-  async #submit(entry: Entry, deadline: Deadline): Promise<Outcome> {
+  /** Submits the payments without an outcome once. Unless all wanted ones have one then, it throws why one has not. */
+  async #attempt(delivery: Delivery, deadline: Deadline): Promise<void> {
     // Another process may have a better endpoint.
-    const stored = await this.#stored(entry);
-    if (stored) return stored;
-    const { payment } = entry;
-    let reply;
+    if (await this.#recall(delivery)) return;
+    const { entries, wanted, outcomes, size } = delivery;
+    const [pending, errors] = [entries.filter((entry) => !outcomes.has(entry)), new Map<Entry, unknown>()];
+    for (let [at, isStuck] = [0, false]; at < pending.length && !isStuck; at += size) {
+      const part = pending.slice(at, at + size);
+      const [replies, proven] = [await this.#submit(part, delivery, deadline), new Map<Entry, Outcome>()];
+      // A reply without a receipt costs more requests, which end at the first failure. Newer payments are likelier to have a proof.
+      for (let [place, isDoubted] = [part.length - 1, false]; place >= 0; place--) {
+        const [entry, reply] = [part[place]!, replies[place]];
+        const needsProof = reply instanceof SmtError ? reply.is(...TAKEN) : reply?.receipt === undefined;
+        if (needsProof && isDoubted) continue;
+        try {
+          proven.set(entry, await this.#outcome(entry.payment, reply, deadline));
+        } catch (error) {
+          errors.set(entry, error);
+          if (needsProof) isDoubted = true;
+          else isStuck = true;
+        }
+      }
+      await this.#certifier.keep();
+      await this.log.conclude(new Map([...proven].map(([entry, outcome]) => [entry, outcome === VOID ? VOID : outcome.receipt])));
+      proven.forEach((outcome, entry) => outcomes.set(entry, outcome));
+    }
+    if (!isDone(delivery)) throw errors.get([...wanted, ...pending].find((entry) => errors.has(entry))!);
+  }
+
+  /** Makes one call, and returns the endpoint's result or error for each payment. */
+  async #submit(part: Entry[], delivery: Delivery, deadline: Deadline): Promise<any[]> {
+    const payments = part.map(({ payment }) => bytesToHex(payment.bytes));
     try {
-      reply = await this.#connection.call("smt_submitTransaction", { payment: bytesToHex(payment.bytes), wait: "final" }, deadline);
-      if (reply.stage === VOID) throw SmtError.from({ message: "the payment is void", data: { kind: VOID } });
+      if (part.length === 1) return [await this.#connection.call("smt_submitTransaction", { payment: payments[0], wait: "final" }, deadline)];
+      const outcomes = listField(await this.#connection.call("smt_submitTransactions", { payments, wait: "final" }, deadline), "outcomes");
+      if (outcomes.length !== part.length) throw badReply("it has not one outcome for each payment");
+      return outcomes.map((outcome: any) => (outcome?.error ? SmtError.from(outcome.error) : outcome?.result));
     } catch (error) {
-      const outcome = isKind(error, ...TAKEN) && (await this.#judge(payment, error.details.used_by, deadline));
+      if (!(error instanceof SmtError)) throw error;
+      if (part.length > 1 && !error.is("rate_limited")) delivery.size = Math.max(part.length >> 1, PART_MIN);
+      return part.map(() => error);
+    }
+  }
+
+  /** The outcome that follows from the endpoint's result or error for a payment, if it can prove one. */
+  async #outcome(payment: SignedPayment, reply: any, deadline: Deadline): Promise<Outcome> {
+    if (reply instanceof SmtError || reply.stage === VOID) {
+      const error = reply instanceof SmtError ? reply : SmtError.from({ message: "the payment is void", data: { kind: VOID } });
+      const outcome = error.is(...TAKEN) && (await this.#judge(payment, error.details.used_by, deadline));
       if (outcome) return outcome;
       throw error;
     }
@@ -154,21 +222,20 @@ export class Sender {
     return this.#verify(payment, (await this.#connection.call("smt_getReceipt", { id: bytesToHex(payment.id) }, deadline)).receipt);
   }
 
-  #verify({ id }: SignedPayment, receipt: string): FinalPayment {
-    const paid = this.network.verifyReceipt(receipt);
+  #verify({ id, bytes }: SignedPayment, receipt: string): FinalPayment {
+    const paid = verifying("bad_receipt", "the receipt proves nothing", () => readReceipt(bytesOf(receipt), this.network, bytes));
     need(paid.id === bytesToHex(id), "the receipt is of another payment");
     return paid;
   }
 
-  async #stored(entry: Entry): Promise<Outcome | undefined> {
-    const outcome = await this.log.outcome(entry);
-    if (outcome === undefined || outcome === VOID) return outcome;
-    return verifying("store", `the outcome of entry ${entry.number} of the journal is damaged`, () => this.#verify(entry.payment, outcome));
-  }
-
-  async #store(entry: Entry, outcome: Outcome): Promise<void> {
-    await this.#certifier.keep();
-    if (!(await this.log.outcome(entry))) await this.log.conclude(entry, outcome === VOID ? VOID : outcome.receipt);
+  /** Learns the outcomes that the journal has. Returns whether all wanted ones are known. */
+  async #recall(delivery: Delivery): Promise<boolean> {
+    const { entries, outcomes } = delivery;
+    for (const [entry, stored] of await this.log.outcomes(entries.filter((entry) => !outcomes.has(entry)))) {
+      const verify = () => this.#verify(entry.payment, stored);
+      outcomes.set(entry, stored === VOID ? VOID : verifying("store", `the outcome of entry ${entry.number} of the journal is damaged`, verify));
+    }
+    return isDone(delivery);
   }
 
   /** One attempt to read the account from an endpoint that has applied all seqs below `settled`. */
@@ -187,4 +254,16 @@ export class Sender {
     const reply = await this.#connection.call("smt_getProof", { address: this.address }, deadline);
     return provenAccount(bytesOf(reply.proof), await this.#certifier.header(reply, deadline), this.#account, this.network.level).nextSeq;
   }
+}
+
+const seqAfter = (run: Run | undefined): bigint => (run ? run.entries.at(-1)!.payment.seq + 1n : 0n);
+
+const isDone = ({ wanted, outcomes }: Delivery): boolean => wanted.every((entry) => outcomes.has(entry));
+
+function deliveryOf(entries: Entry[], ahead: Entry[]): Delivery {
+  const bySeq = (a: Entry, b: Entry) => Number(a.payment.seq - b.payment.seq);
+  const [wanted, seqs] = [[...entries].sort(bySeq), new Set(entries.map(({ payment }) => payment.seq))];
+  const before = ahead.filter(({ payment: { seq } }) => seq < wanted.at(-1)!.payment.seq && !seqs.has(seq));
+  const all = [...before, ...wanted].sort(bySeq);
+  return { entries: all, wanted, outcomes: new Map(), size: all.some(({ payment }) => payment.memo.length > MEMO_BYTES_MAX) ? CALLS_MAX : RUN_MAX };
 }

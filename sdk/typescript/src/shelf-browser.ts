@@ -48,6 +48,12 @@ export function browserShelf(database: string, scope: string): Shelf {
         throw error;
       }
     },
+    async addAll(names, text) {
+      // A request that fails would abort the transaction.
+      const skipTaken = (event: Event) => (event.target as IDBRequest).error?.name === "ConstraintError" && event.preventDefault();
+      const add = (store: IDBObjectStore, name: string) => Object.assign(store.add(text, [scope, name]), { onerror: skipTaken });
+      if (names.length > 0) await transact("readwrite", (store) => names.map((name) => add(store, name))[0]!);
+    },
     remove: (name) => transact("readwrite", (store) => store.delete([scope, name])),
     // An array sorts after every text.
     list: () => transact("readonly", (store) => store.getAll(IDBKeyRange.bound([scope], [scope, []]))),

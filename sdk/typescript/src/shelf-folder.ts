@@ -1,7 +1,8 @@
 /// <reference types="node" />
 // A shelf in a folder, for Node: one file for each name.
 //
-// A file is written and synced under a temporary name, and then linked to its own, which fails if that exists.
+// A file is written and synced under a temporary name, and then linked to its own, which fails if that exists. Reading and linking
+// do not wait for the disk, and Node's thread pool would make them ten times as slow, so they are synchronous.
 //
 // Node has no `flock`, so a lock is a listening socket: the system closes it when its process dies, and not when the process is only slow.
 // A contender puts a socket of its own into `locks`, and then tries to connect to the others of that lock. If one accepts, it withdraws.
@@ -12,9 +13,13 @@ import type { Release, Shelf } from "./shelf.js";
 
 // No imports of these, because the same module has to load in browsers.
 const fs = () => process.getBuiltinModule("node:fs/promises");
+const fsSync = () => process.getBuiltinModule("node:fs");
 const net = () => process.getBuiltinModule("node:net");
 const os = () => process.getBuiltinModule("node:os");
 const path = () => process.getBuiltinModule("node:path");
+
+/** Most names of one file. NTFS allows 1,024. */
+const LINKS_MAX = 1000;
 
 export const hasFolders = (): boolean => typeof globalThis.process?.getBuiltinModule === "function";
 
@@ -45,29 +50,35 @@ async function unless<T>(code: string, work: Promise<T>): Promise<T | undefined>
 export function folderShelf(root: string, scope: string): Shelf {
   const folder = path().join(root, scope);
   const locks = path().join(folder, "locks");
-  const file = (name: string) => path().join(folder, name);
+  const file = (name: string) => folder + path().sep + name;
   let isMade = false;
   const make = async () => {
     const made = await fs().mkdir(locks, { recursive: true, mode: 0o700 });
     if (made !== undefined || !isMade) await syncAncestors(folder);
     isMade = true;
   };
-  const get = (name: string) => unless("ENOENT", fs().readFile(file(name), "utf8"));
+  const read = async (file: string) => (fsSync().statSync(file, { throwIfNoEntry: false }) ? fsSync().readFileSync(file, "utf8") : undefined);
+  const get = (name: string) => unless("ENOENT", read(file(name)));
+  /** Gives one file all those names that are free, and returns their number. */
+  const link = async (names: string[], text: string) => {
+    await make();
+    const temporary = file(`.${token()}`);
+    try {
+      const handle = await fs().open(temporary, "wx", 0o600);
+      await handle.writeFile(text).then(() => handle.sync()).finally(() => handle.close());
+      const added = names.filter((name) => tryLink(temporary, file(name))).length;
+      await syncFolder(folder);
+      return added;
+    } finally {
+      await discard(temporary);
+    }
+  };
 
   return {
     get,
-    async add(name, text) {
-      await make();
-      const temporary = file(`.${token()}`);
-      try {
-        const handle = await fs().open(temporary, "wx", 0o600);
-        await handle.writeFile(text).then(() => handle.sync()).finally(() => handle.close());
-        const isNew = await unless("EEXIST", fs().link(temporary, file(name)).then(() => true));
-        await syncFolder(folder);
-        return isNew ?? false;
-      } finally {
-        await discard(temporary);
-      }
+    add: async (name, text) => (await link([name], text)) > 0,
+    async addAll(names, text) {
+      for (let at = 0; at < names.length; at += LINKS_MAX) await link(names.slice(at, at + LINKS_MAX), text);
     },
     remove: (name) => unless("ENOENT", fs().unlink(file(name))),
     async list() {
@@ -84,6 +95,17 @@ export function folderShelf(root: string, scope: string): Shelf {
       return unless("EADDRINUSE", listen(`\\\\.\\pipe\\smt-${place}-${name}`));
     },
   };
+}
+
+/** Gives a file another name, unless that exists. */
+function tryLink(file: string, name: string): boolean {
+  try {
+    fsSync().linkSync(file, name);
+    return true;
+  } catch (error) {
+    if (codeOf(error) === "EEXIST") return false;
+    throw error;
+  }
 }
 
 /** Removes a file that does no harm if it stays. */

@@ -8,6 +8,8 @@ export interface Shelf {
   get(name: string): Promise<string | undefined>;
   /** Stores the text unless the name exists, atomically, and says whether it has. The name's text survives a power cut afterwards. */
   add(name: string, text: string): Promise<boolean>;
+  /** Like `add` for each of the names, but with the syncs of one. A crash may leave only some. */
+  addAll(names: string[], text: string): Promise<void>;
   remove(name: string): Promise<void>;
   /** All texts, in any order. */
   list(): Promise<string[]>;
@@ -27,6 +29,7 @@ export function memoryShelf(): Shelf {
       texts.set(name, text);
       return true;
     },
+    addAll: async (names, text) => names.forEach((name) => texts.has(name) || texts.set(name, text)),
     remove: async (name) => void texts.delete(name),
     list: async () => [...texts.values()],
     sync: async () => {},

@@ -2,20 +2,20 @@ import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, isBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { Connection } from "./connection.js";
 import { distrust, isKind } from "./distrust.js";
-import { badReply, SmtError } from "./error.js";
+import { badReply, signerError, SmtError } from "./error.js";
 import { type Address, t } from "./form.js";
 import type { HistoryEntry, IncomingOptions, IncomingPayment } from "./history.js";
 import { Journal } from "./journal.js";
 import { addressBytes, addressText, publicKeyOf, type Signer, signRecord } from "./key.js";
 import { fetchReply, withReply } from "./outcome.js";
 import { accountOf, isObject, memoBytesMax, memoTextOf, PAYMENT_CONTEXT, paymentRecord, readPayment, type Terms } from "./payment.js";
-import { type Entry, VOID } from "./payment-log.js";
+import { type Entry, type Keyed, type Reporter, type Run, runOf, VOID } from "./payment-log.js";
 import { bindMethods } from "./reactive.js";
 import { isHex, Reader } from "./reader.js";
 import type { FinalPayment } from "./receipt.js";
 import { findRegistry } from "./registry.js";
-import { IDEMPOTENCY_PERIOD_MS, nonceOf } from "./search.js";
-import { type Outcome, Sender } from "./sender.js";
+import { type Found, IDEMPOTENCY_PERIOD_MS, nonceOf } from "./search.js";
+import { type Account, type Outcome, RUN_MAX, Sender, type Settled } from "./sender.js";
 import type { Release } from "./shelf.js";
 import { Deadline, type WaitOptions } from "./wait.js";
 
@@ -38,6 +38,20 @@ export interface PayOptions extends WaitOptions {
   /** By default `final` if the payee is a key. A payment to an object waits for the object's outcome, unless this is `final`. */
   wait?: Stage;
 }
+
+/** One payment of `payMany`. The fields are those of `pay`. */
+export interface Payout {
+  payee: Address;
+  amount: bigint;
+  idempotencyKey: string;
+  memo?: string | Uint8Array;
+}
+
+/** `timeout` applies to each run of 1,000 payments, and is 30 seconds by default. */
+export type PayManyOptions = Pick<PayOptions, "idempotencyPeriod" | "timeout" | "signal">;
+
+/** What has become of a payout: either `payment`, or the `error` that `pay` would have thrown. */
+export type PayoutResult = { payment: Payment; error?: undefined } | { payment?: undefined; error: SmtError };
 
 /** The options of buying gas or storage. */
 export interface BuyOptions extends WaitOptions {
@@ -70,15 +84,46 @@ export interface FinishedPayment {
   error?: SmtError;
 }
 
-/** The journal's entry for a call of `pay`. */
-interface Chosen {
+/** The terms of some payments, by their idempotency keys. A request without a key is alone. */
+type Requests = Map<string | undefined, Terms>;
+
+/**
+ * An endpoint can name an old seq, which hides later payments from the search for keys. Then a run of one loses its seq, but the end of a
+ * longer one would be paid. So a longer one needs `isCurrent`.
+ */
+interface Footing {
+  /** Whether a payment that this call has signed is final, and no seq has gone to another journal or become void since. */
+  isCurrent: boolean;
+}
+
+/** What has become of the requests of one call. */
+interface Progress {
+  /** By their idempotency keys. */
+  results: Map<string | undefined, Payment | SmtError>;
+  hasSigned: boolean;
+}
+
+/** What a caller gets for a payment. */
+interface End {
   entry: Entry;
+  result: Payment | SmtError;
+  /** Absent if the payment must stay open. */
+  outcome?: Outcome;
+}
+
+/** The journal's entries for some of a call's requests. */
+interface Chosen {
+  entries: Entry[];
   replayed: boolean;
   /** Ends the call's claim on a payment without a key. */
   release?: Release;
+  /** The error of a write that may have stored the entries. They must not be sent then. */
+  cause?: unknown;
 }
 
 const KEY_BYTES_MAX = 255;
+/** Most payments of one call that wait for a later stage or a reply at the same time. */
+const WAITS_MAX = 64;
 /** The stages of the node that satisfy each of ours. */
 const REACHED: Record<Stage, string[]> = {
   final: [],
@@ -94,7 +139,8 @@ const lines = new WeakMap<Connection, Map<Address, Promise<unknown>>>();
  *
  * A payment is in the journal before it leaves the process, and is only ever resent as the same bytes. It is paid once its receipt is
  * verified against the genesis, and void once a proof shows that something else has taken its seq. Nothing else that an endpoint says
- * ends it. Payments go one after the other, so an open one is finished before the next is signed.
+ * ends it. Payments go in runs, which are signed, stored and submitted together, and an open run is finished before the next is signed.
+ * A single payment is a run of one.
  *
  * A wallet needs the verified network: without the connection's option `genesis` it works only on development networks (`no_genesis`).
  */
@@ -102,6 +148,7 @@ export class Wallet {
   readonly #connection: Connection;
   readonly #signer: Signer;
   readonly #publicKey: Uint8Array;
+  readonly #account: Uint8Array;
   readonly #journal: Journal;
   #sender?: Sender;
 
@@ -112,6 +159,7 @@ export class Wallet {
     this.#connection = connection;
     this.#signer = signer;
     this.#publicKey = publicKeyOf(signer);
+    this.#account = accountOf(this.#publicKey);
     this.#journal = journal instanceof Journal ? journal : Journal.inFolder(journal);
   }
 
@@ -153,31 +201,48 @@ export class Wallet {
    * is on its way back.
    */
   async pay(payee: Address, amount: bigint, options: PayOptions = {}): Promise<Payment> {
-    const { memo, key, periodMs, wait } = checked(payee, amount, options);
+    checkOptions(options, "the third argument of `pay` has options, such as `{ memo }`");
+    const [{ idempotencyKey: key, wait }, periodMs] = [options, periodOf(options)];
+    const terms = termsOf(payee, amount, options.memo, key);
+    if (wait !== undefined) checkStage(wait);
     const deadline = new Deadline(options);
     const sender = await this.#open(deadline);
-    const terms = { payee: addressBytes(payee, sender.network.address_prefix), amount, memo };
-    if (equalBytes(terms.payee, accountOf(this.#publicKey))) throw new SmtError("self_payment", "payer and payee are one account");
+    this.#checkPayee(payee, sender.network.address_prefix);
 
-    for (;;) {
-      const { chosen, outcome } = await this.#send(sender, terms, key, periodMs, deadline);
-      const { entry, replayed, release } = chosen;
-      try {
-        const result = outcome === VOID ? voided(entry) : await this.#await(sender, entry, paymentOf(entry, outcome, replayed), wait, deadline);
-        const isFirst = await sender.log.report(entry, "pay").catch((error) => Promise.reject(unknown(entry, error)));
-        // Another device may have paid with this key at another seq, so a void payment does not end the call.
-        if (outcome === VOID && key !== undefined) continue;
-        if (!isFirst && key === undefined) {
-          // Only where tabs have no locks. If an equal call has taken this payment for its own, this call is still owed one.
-          if ((await sender.log.reporter(entry)) === "pay") continue;
-          if (outcome !== VOID && !(result instanceof SmtError && result.refused)) throw paid(outcome, "`finishPayments` has returned it");
-        }
-        if (result instanceof SmtError) throw result;
-        return result;
-      } finally {
-        await release?.();
+    const progress: Progress = { results: new Map(), hasSigned: false };
+    await this.#run(sender, new Map([[key, terms]]), wait, periodMs, deadline, progress);
+    const result = progress.results.get(key)!;
+    if (result instanceof SmtError) throw result;
+    return result;
+  }
+
+  /**
+   * Makes many payments, much faster than `pay` would, and returns the payment or the error of each, in the order of the list. Repeat the
+   * call until no error is retryable: with one journal, no idempotency key is paid twice.
+   *
+   * It signs, stores and submits up to 1,000 payments at once. So do not use the same keys on another device meanwhile, because a signed
+   * payment cannot be withdrawn.
+   *
+   * It throws only if it has signed nothing. It first checks each payout, and that the account can afford all that are unpaid. For an
+   * invalid one, the details have its `index`.
+   */
+  async payMany(payouts: readonly Payout[], options: PayManyOptions = {}): Promise<PayoutResult[]> {
+    checkOptions(options, "the second argument of `payMany` has options, such as `{ timeout }`");
+    const [periodMs, sender] = [periodOf(options), await this.#open(options)];
+    const requests = [...this.#requests(payouts, sender.network.address_prefix)];
+    const progress: Progress = { results: new Map(), hasSigned: false };
+    let cause: SmtError | undefined;
+    try {
+      // A run checks only its own payments.
+      if (requests.length > RUN_MAX) await this.#check(sender, new Map(requests), periodMs, new Deadline(options));
+      for (let at = 0; at < requests.length; at += RUN_MAX) {
+        await this.#run(sender, new Map(requests.slice(at, at + RUN_MAX)), undefined, periodMs, new Deadline(options), progress);
       }
+    } catch (error) {
+      if (!progress.hasSigned) throw error;
+      cause = signerError(error);
     }
+    return requests.map(([key]) => eitherOf(progress.results.get(key) ?? cause!));
   }
 
   /** The payments whose outcome no caller has received, by seq. Those that a call is sending now are among them. */
@@ -207,27 +272,15 @@ export class Wallet {
         }
       });
       await log.sync();
-      // At once, so that one whose outcome no node knows any more does not use up the time of the others.
-      const finish = async (entry: Entry) => {
-        const outcome = await sender.settle(entry, deadline).catch((error) => Promise.reject(unknown(entry, error)));
-        return outcome === VOID ? voided(entry) : this.#await(sender, entry, paymentOf(entry, outcome, true), usualStage(outcome.payee), deadline);
-      };
-      const outcomes = await Promise.allSettled(entries.map(finish));
+      // At once, so that one whose outcome or reply no node knows any more does not use up the time of the others.
+      const stored = await log.outcomes(entries);
+      const groups = [false, true].map((isSettled) => entries.filter((entry) => stored.has(entry) === isSettled));
+      const finish = async (group: Entry[]) => this.#ends(sender, group, await sender.settle(group, [], deadline), true, undefined, deadline);
+      const ends = (await Promise.all(groups.map(finish))).flat().sort((a, b) => Number(a.entry.payment.seq - b.entry.payment.seq));
 
       // Nothing is noted as reported before all are known, so that a kill during the wait loses none.
-      const finished: FinishedPayment[] = [];
-      for (const [at, entry] of entries.entries()) {
-        const [open, outcome] = [openOf(entry, network.address_prefix), outcomes[at]!];
-        if (outcome.status === "rejected") {
-          finished.push({ open, error: outcome.reason });
-          continue;
-        }
-        const isFirst = await log.report(entry, "finishPayments").catch((error) => unknown(entry, error));
-        if (isFirst instanceof SmtError) finished.push({ open, error: isFirst });
-        else if (!isFirst && entry.key === undefined) continue;
-        else finished.push(outcome.value instanceof SmtError ? { open, error: outcome.value } : { open, payment: outcome.value });
-      }
-      return finished;
+      const taken = await report(sender, ends, "finishPayments");
+      return ends.filter((end) => !taken.has(end)).map(({ entry, result }) => ({ open: openOf(entry, network.address_prefix), ...eitherOf(result) }));
     } finally {
       await Promise.all(claims.map((release) => release()));
     }
@@ -307,20 +360,84 @@ export class Wallet {
     return (this.#sender ??= new Sender(this.#connection, network, this.#publicKey, this.#journal));
   }
 
-  /** Finds or signs the payment of a call, and gets its outcome. The caller ends the claim. */
-  async #send(sender: Sender, terms: Terms, key: string | undefined, periodMs: number, deadline: Deadline): Promise<{ chosen: Chosen; outcome: Outcome }> {
+  /** Refuses a payee of another network, and the payer itself. */
+  #checkPayee(payee: Address, prefix: string): void {
+    if (equalBytes(addressBytes(payee, prefix), this.#account)) throw new SmtError("self_payment", "payer and payee are one account");
+  }
+
+  /** Checks the form of each payout. */
+  #requests(payouts: readonly Payout[], prefix: string): Requests {
+    if (!Array.isArray(payouts)) throw new SmtError("invalid_value", "`payMany` takes an array of payouts");
+    const requests: Requests = new Map();
+    for (const [index, payout] of (payouts as (Payout | undefined)[]).entries()) {
+      try {
+        if (payout?.idempotencyKey === undefined) throw new SmtError("invalid_value", "it needs an `idempotencyKey`");
+        const { payee, amount, memo, idempotencyKey: key } = payout;
+        if (requests.has(key)) throw new SmtError("invalid_value", "an earlier payout has the same idempotency key");
+        requests.set(key, termsOf(payee, amount, memo, key));
+        this.#checkPayee(payee, prefix);
+      } catch (error) {
+        throw error instanceof SmtError ? new SmtError(error.kind, `payout ${index}: ${error.message}`, false, { index: String(index) }) : error;
+      }
+    }
+    return requests;
+  }
+
+  /** Gets a result for each request. An error concerns those that have none, and for which nothing was signed that can be paid. */
+  async #run(sender: Sender, requests: Requests, wait: Stage | undefined, periodMs: number, deadline: Deadline, progress: Progress): Promise<void> {
+    const footing: Footing = { isCurrent: false };
+    for (const left = new Map(requests); left.size > 0; ) {
+      const { entries, replayed, release, settled } = await this.#send(sender, left, footing, periodMs, deadline);
+      progress.hasSigned ||= !replayed;
+      footing.isCurrent = (footing.isCurrent || !replayed) && entries.every((entry) => isPaid(settled.outcomes.get(entry)));
+      try {
+        const ends = await this.#ends(sender, entries, settled, replayed, wait, deadline);
+        const taken = await report(sender, ends, "pay");
+        for (const end of ends) {
+          let { entry, result, outcome } = end;
+          // Another device may have paid with this key at another seq, so a void payment does not end the request.
+          if (outcome === VOID && entry.key !== undefined) continue;
+          if (taken.has(end)) {
+            // Only where tabs have no locks. If an equal call has taken this payment for its own, this call is still owed one.
+            if ((await sender.log.reporter(entry)) === "pay") continue;
+            if (outcome !== VOID && !(result instanceof SmtError && result.refused)) result = paid(outcome!, "`finishPayments` has returned it");
+          }
+          progress.results.set(entry.key, result);
+          left.delete(entry.key);
+        }
+      } finally {
+        await release?.();
+      }
+    }
+  }
+
+  /** Finds the payments of some requests, or else signs some, and gets their outcomes. The caller ends the claim. */
+  async #send(sender: Sender, requests: Requests, footing: Footing, periodMs: number, deadline: Deadline): Promise<Chosen & { settled: Settled }> {
+    const { log } = sender;
     const settle = async (chosen: Chosen) => {
       try {
-        if (chosen.replayed) await sender.log.sync();
-        return { chosen, outcome: await sender.settle(chosen.entry, deadline) };
-      } catch (error) {
-        await chosen.release?.();
-        throw unknown(chosen.entry, error);
+        if (chosen.cause) throw chosen.cause;
+        const ahead = chosen.replayed ? await log.unsettled(await log.last()) : [];
+        if (chosen.replayed) await log.sync();
+        return { ...chosen, settled: await sender.settle(chosen.entries, ahead, deadline) };
+      } catch (cause) {
+        return { ...chosen, settled: { outcomes: new Map(), cause } };
       }
     };
-    const known = key !== undefined && (await this.#earlier(sender, await sender.log.last(), terms, key));
+    const known = !requests.has(undefined) && (await this.#earlier(sender, await log.last(), requests));
     if (known) return settle(known);
-    return this.#inLine(sender, deadline, async () => settle(await this.#inTurn(sender, deadline, () => this.#choose(sender, terms, key, periodMs, deadline))));
+    const choose = () => this.#choose(sender, requests, footing, periodMs, deadline);
+    return this.#inLine(sender, deadline, async () => settle(await this.#inTurn(sender, deadline, choose)));
+  }
+
+  /** Fails as a run would before it signs, but for any number of requests with keys. It signs nothing. */
+  #check(sender: Sender, requests: Requests, periodMs: number, deadline: Deadline): Promise<void> {
+    const check = async () => {
+      const last = await sender.log.last();
+      for (const { key } of (await this.#earlier(sender, last, requests))?.entries ?? []) requests.delete(key);
+      if (requests.size > 0) await this.#plan(sender, last, await sender.prepare(last, deadline), requests, periodMs, deadline);
+    };
+    return this.#inLine(sender, deadline, () => this.#inTurn(sender, deadline, check));
   }
 
   #inTurn<T>({ log }: Sender, deadline: Deadline, work: () => Promise<T>): Promise<T> {
@@ -337,105 +454,163 @@ export class Wallet {
     return done;
   }
 
-  /** The earlier payment that a call continues, if there is one. */
-  async #earlier({ log }: Sender, last: Entry | undefined, terms: Terms, key: string | undefined): Promise<Chosen | undefined> {
-    if (key !== undefined) {
-      const entry = await log.withKey(key, last);
-      if (entry && !hasTerms(entry, terms)) throw mismatch(entry);
-      if (entry) return { entry, replayed: true };
-      // What is still open under this key is void, and this call replaces it.
-      for (const open of await log.open(last)) if (open.key === key) await log.report(open, "pay");
-      return undefined;
+  /** The earlier payments that some of the requests continue, if there are any. */
+  async #earlier({ log }: Sender, last: Run | undefined, requests: Requests): Promise<Chosen | undefined> {
+    const terms = requests.get(undefined);
+    if (!terms) {
+      const entries = await log.withKeys([...requests.keys()] as string[], last);
+      for (const entry of entries) checkTerms(entry, requests);
+      // What else is open under these keys is void, and this call replaces it.
+      const live = new Set(entries.map(({ key }) => key));
+      await log.report((await log.open(last)).filter(({ key }) => requests.has(key) && !live.has(key)), "pay");
+      return entries.length > 0 ? { entries, replayed: true } : undefined;
     }
     for (const entry of await log.open(last)) {
       const release = entry.key === undefined && hasTerms(entry, terms) && (await log.claim(entry));
-      if (release) return { entry, replayed: true, release };
+      if (release) return { entries: [entry], replayed: true, release };
     }
     return undefined;
   }
 
-  /** Continues an earlier payment, or signs and stores a new one. */
-  async #choose(sender: Sender, terms: Terms, key: string | undefined, periodMs: number, deadline: Deadline): Promise<Chosen> {
+  /** Returns the nonces of the requests' keys, and the payments that other devices have made with them. The account must afford all others. */
+  async #plan(sender: Sender, last: Run | undefined, { balance, nextSeq }: Account, requests: Requests, periodMs: number, deadline: Deadline) {
+    const nonces = new Map<string | undefined, Uint8Array>();
+    for (const key of requests.keys()) if (key !== undefined) nonces.set(key, nonceOf(this.#publicKey, key));
+    const searched = nonces.size > 0 && periodMs > 0 && (await sender.search(last, nextSeq, [...nonces.values()].map(bytesToHex), periodMs, deadline));
+    let [found, count, amount] = [[] as (Found & Keyed)[], 0n, 0n];
+    for (const [key, terms] of requests) {
+      const made = searched && searched.get(bytesToHex(nonces.get(key)!));
+      if (made) found.push({ ...made, key });
+      else [count, amount] = [count + 1n, amount + terms.amount];
+    }
+    for (const made of found) checkTerms(made, requests);
+    const fees = count * sender.network.fee;
+    if (balance >= amount + fees) return { nonces, found };
+    const needs = count === 1n ? `the payment needs ${amount} and a fee of` : `the ${count} payments need ${amount} and fees of`;
+    throw new SmtError("insufficient_funds", `the account has ${balance}, ${needs} ${fees}`);
+  }
+
+  /** Continues the earlier payments of some requests, or else signs and stores a new one for the first, or for each if `isCurrent`. */
+  async #choose(sender: Sender, requests: Requests, footing: Footing, periodMs: number, deadline: Deadline): Promise<Chosen> {
     const { log, network } = sender;
     for (;;) {
       const last = await log.last();
-      const earlier = await this.#earlier(sender, last, terms, key);
+      const earlier = await this.#earlier(sender, last, requests);
       if (earlier) return earlier;
 
-      const { balance, nextSeq } = await sender.prepare(last, deadline);
+      const account = await sender.prepare(last, deadline);
       if ((await log.last())?.number !== last?.number) continue;
-      const nonce = key === undefined ? undefined : nonceOf(this.#publicKey, key);
-      const found = nonce && periodMs > 0 && (await sender.search(last, nextSeq, nonce, periodMs, deadline));
-      if (found) {
-        if (!hasTerms(found, terms)) throw mismatch({ ...found, key });
-        return { entry: await log.adopt(found.payment, key!, found.receipt), replayed: true };
-      }
-      if (balance < terms.amount + network.fee) {
-        throw new SmtError("insufficient_funds", `the account has ${balance}, the payment needs ${terms.amount} and a fee of ${network.fee}`);
-      }
-      const record = paymentRecord(network.network, this.#publicKey, nextSeq, terms, nonce);
-      deadline.check();
-      const payment = readPayment(new Reader(await this.#connection.until(signRecord(this.#signer, PAYMENT_CONTEXT, record), deadline)));
-      const open = (await log.open(last)).map(({ number }) => number);
-      const entry = { number: last ? last.number + 1 : 0, payment, key, open };
+      const { nonces, found } = await this.#plan(sender, last, account, requests, periodMs, deadline);
+      const before = last?.entries.at(-1);
+      footing.isCurrent &&= before?.payment.seq === account.nextSeq - 1n && isPaid((await log.outcomes([before])).get(before));
+      if (found.length > 0) return { entries: await log.adopt(found), replayed: true };
+      const sign = async () => {
+        const signed: Keyed[] = [];
+        for (const [key, terms] of [...requests].slice(0, footing.isCurrent ? RUN_MAX : 1)) {
+          deadline.check();
+          const record = paymentRecord(network.network, this.#publicKey, account.nextSeq + BigInt(signed.length), terms, nonces.get(key));
+          signed.push({ payment: readPayment(new Reader(await signRecord(this.#signer, PAYMENT_CONTEXT, record))), key });
+        }
+        return signed;
+      };
+      const signed = await this.#connection.until(sign(), deadline);
+      const run = runOf(last ? last.number + 1 : 0, signed, [...new Set((await log.open(last)).map(({ number }) => number))]);
 
-      const release = key === undefined ? await log.claim(entry) : undefined;
+      const { entries } = run;
+      const release = requests.has(undefined) ? await log.claim(entries[0]!) : undefined;
       let isStored = false;
       try {
-        isStored = await log.append(last, entry);
-        if (isStored) return { entry, replayed: false, release };
-      } catch (error) {
-        // A write that has failed may have stored it, and a later call would send it then.
-        const isAbsent = await log.last().then((found) => found?.number === last?.number, () => false);
-        throw isAbsent ? error : unknown(entry, error);
+        isStored = await log.append(last, run);
+        if (isStored) return { entries, replayed: false, release };
+      } catch (cause) {
+        // A write that has failed may have stored them, and a later call would send them then.
+        if (await log.last().then((found) => found?.number === last?.number, () => false)) throw cause;
+        return { entries, replayed: false, cause };
       } finally {
         if (!isStored) await release?.();
       }
     }
   }
 
-  /** The payment once it has reached `wait`, the error `paid`, or an object's refusal. It throws if the payment must stay open. */
+  /** What the caller gets for each entry once it has reached `wait`, or else its usual stage. */
+  async #ends(sender: Sender, entries: Entry[], { outcomes, cause }: Settled, replayed: boolean, wait: Stage | undefined, deadline: Deadline): Promise<End[]> {
+    const ends = entries.map((entry): End => {
+      const outcome = outcomes.get(entry);
+      return { entry, outcome, result: !outcome ? unknown(entry, cause) : outcome === VOID ? voided(entry) : paymentOf(entry, outcome, replayed) };
+    });
+    // An object may still refuse a payment that is final.
+    const stageOf = ({ entry }: End) => wait ?? (isObject(entry.payment.payee) ? "credited" : "final");
+    const waiting = ends.filter((end) => !(end.result instanceof SmtError) && stageOf(end) !== "final");
+    const work = async () => {
+      for (let end; (end = waiting.pop()); ) {
+        try {
+          end.result = await this.#await(sender, end.entry, end.result as Payment, stageOf(end), deadline);
+        } catch (error) {
+          [end.result, end.outcome] = [unknown(end.entry, error), undefined];
+        }
+      }
+    };
+    await Promise.all(Array.from({ length: Math.min(waiting.length, WAITS_MAX) }, work));
+    return ends;
+  }
+
+  /** The payment once it has reached a stage after `final`, the error `paid`, or an object's refusal. It throws if the payment must stay open. */
   async #await(sender: Sender, entry: Entry, payment: Payment, wait: Stage, deadline: Deadline): Promise<Payment | SmtError> {
-    if (wait !== "final" && isObject(entry.payment.payee)) {
-      return withReply(payment, await sender.reply(entry, payment, deadline).catch((error) => Promise.reject(unknown(entry, error))));
-    }
+    if (isObject(entry.payment.payee)) return withReply(payment, await sender.reply(entry, payment, deadline));
     return this.reach(payment, wait, deadline).catch(({ message }) => paid(payment, `waiting until it is ${wait} has failed: ${message}`));
   }
 }
 
 /** Refuses what a node would refuse for its form, because a signed payment stays open until a proof ends it. */
-function checked(payee: Address, amount: bigint, options: PayOptions): { memo: Uint8Array; key?: string; periodMs: number; wait: Stage } {
-  if (typeof options !== "object" || options === null || isBytes(options)) {
-    throw new SmtError("invalid_value", "the third argument of `pay` has options, such as `{ memo }`");
-  }
-  const { memo: given = "", idempotencyKey: key, idempotencyPeriod: periodMs = IDEMPOTENCY_PERIOD_MS, wait = usualStage(payee) } = options;
+function termsOf(payee: Address, amount: bigint, given: PayOptions["memo"] = "", key?: string): Terms {
+  const address = addressBytes(payee);
   t.u64.write(amount, "");
   if (amount === 0n) throw new SmtError("amount_zero", "the amount is 0");
   if (typeof given !== "string" && !isBytes(given)) throw new SmtError("invalid_value", "a memo is a text or a Uint8Array");
   const memo = typeof given === "string" ? utf8ToBytes(given) : Uint8Array.from(given);
-  const bytesMax = memoBytesMax(addressBytes(payee), memo);
+  const bytesMax = memoBytesMax(address, memo);
   if (memo.length > bytesMax) throw new SmtError("memo_too_long", `a memo has at most ${bytesMax} bytes, not ${memo.length}`);
   // Keys that differ only in lone surrogates would have the same bytes.
   const isKey = typeof key === "string" && key !== "" && utf8ToBytes(key).length <= KEY_BYTES_MAX && !/\p{Surrogate}/u.test(key);
   if (key !== undefined && !isKey) throw new SmtError("invalid_value", `an idempotency key is a text of 1 to ${KEY_BYTES_MAX} bytes`);
-  if (typeof periodMs !== "number" || !(periodMs >= 0)) throw new SmtError("invalid_value", "an idempotency period is a number of milliseconds, and not negative");
-  checkStage(wait);
-  return { memo, key, periodMs, wait };
+  return { payee: address, amount, memo };
 }
 
-/** An object may still refuse a payment that is final. */
-const usualStage = (payee: Address): Stage => (isObject(addressBytes(payee)) ? "credited" : "final");
+/** Closes the payments that have an outcome. Returns those without a key that another caller has received. */
+async function report({ log }: Sender, ends: End[], by: Reporter): Promise<Set<End>> {
+  const closing = ends.filter(({ outcome }) => outcome);
+  try {
+    const firsts = await log.report(closing.map(({ entry }) => entry), by);
+    return new Set(closing.filter(({ entry }) => entry.key === undefined && !firsts.has(entry)));
+  } catch (error) {
+    for (const end of closing) [end.result, end.outcome] = [unknown(end.entry, error), undefined];
+    return new Set();
+  }
+}
+
+function checkOptions(options: object, advice: string): void {
+  if (typeof options !== "object" || options === null || isBytes(options)) throw new SmtError("invalid_value", advice);
+}
+
+function periodOf({ idempotencyPeriod: periodMs = IDEMPOTENCY_PERIOD_MS }: PayManyOptions): number {
+  if (typeof periodMs !== "number" || !(periodMs >= 0)) throw new SmtError("invalid_value", "an idempotency period is a number of milliseconds, and not negative");
+  return periodMs;
+}
+
+const isPaid = (outcome?: FinalPayment | string): boolean => outcome !== undefined && outcome !== VOID;
+
+const eitherOf = (result: Payment | SmtError): PayoutResult => (result instanceof SmtError ? { error: result } : { payment: result });
 
 function checkStage(wait: Stage): void {
   if (!Object.hasOwn(REACHED, wait)) throw new SmtError("invalid_value", 'the stage to wait for is "final", "snapshotted" or "credited"');
 }
 
-const hasTerms = ({ payment }: Pick<Entry, "payment">, { payee, amount, memo }: Terms) =>
+const hasTerms = ({ payment }: Keyed, { payee, amount, memo }: Terms) =>
   equalBytes(payment.payee, payee) && payment.amount === amount && equalBytes(payment.memo, memo);
 
 const keyOf = ({ key }: Entry) => (key === undefined ? {} : { idempotencyKey: key });
 
-const detailsOf = ({ payment, key }: Pick<Entry, "payment" | "key">) => ({ id: bytesToHex(payment.id), ...(key !== undefined && { idempotency_key: key }) });
+const detailsOf = ({ payment, key }: Keyed) => ({ id: bytesToHex(payment.id), ...(key !== undefined && { idempotency_key: key }) });
 
 const paymentOf = (entry: Entry, proven: FinalPayment, replayed: boolean): Payment =>
   ({ ...proven, stage: "final", bytes: bytesToHex(entry.payment.bytes), ...keyOf(entry), replayed });
@@ -451,8 +626,10 @@ function unknown(entry: Entry, cause: unknown): SmtError {
   return new SmtError("outcome_unknown", message, true, detailsOf(entry));
 }
 
-const mismatch = (entry: Pick<Entry, "payment" | "key">) =>
-  new SmtError("idempotency_mismatch", "this idempotency key belongs to a payment with another payee, amount or memo", false, detailsOf(entry));
+function checkTerms(entry: Keyed, requests: Requests): void {
+  if (hasTerms(entry, requests.get(entry.key)!)) return;
+  throw new SmtError("idempotency_mismatch", "this idempotency key belongs to a payment with another payee, amount or memo", false, detailsOf(entry));
+}
 
 function voided(entry: Entry): SmtError {
   const advice = entry.key === undefined ? "" : "; to pay, call `pay` again with the same idempotency key";

@@ -1,6 +1,7 @@
 // All three clients run the cases of sdk/cases at the same time, each with a key and an object of its own in one network of three shards.
 // They reach it through an endpoint with TLS that the cases steer. sdk/cases/README.md explains the steps.
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
@@ -114,6 +115,8 @@ class Client {
   #settings = {};
   #signed = 0;
   #logins = 0;
+  /** The number of requests by method. */
+  readonly #requests = new Map<string, number>();
   readonly #wills = new Map<Line, number>();
   #subscriptions = 0;
   #read = { arguments: "", after: "", read: "" };
@@ -122,7 +125,7 @@ class Client {
   constructor(readonly language: Language, object: string, genesis: string, loot: Loot) {
     const [self, payee] = [this.#key, Key.make()].map((key) => key.address("smtdev"));
     this.#values = { object, genesis, self, payee, buyer: keyApart(object), nowhere: NOWHERE, module: MODULE, sampler: SAMPLER, loot };
-    Object.assign(this.#values, { language, devices: keyApart(object), ...SHARED });
+    Object.assign(this.#values, { language, devices: keyApart(object), employer: keyApart(object), ...SHARED });
     this.#plans = plans(loot);
     this.runner = new Runner(language, `${FOLDER}/${language}`);
     this.endpoint.answer = (call) => this.#answer(call);
@@ -184,6 +187,18 @@ class Client {
       this.#signed = this.endpoint.payments.size + this.endpoint.operations.size;
       return this.#signed - before;
     },
+    requests: (method, most) => {
+      const count = this.#requests.get(method) ?? 0;
+      this.#requests.delete(method);
+      return count <= most;
+    },
+    payouts: (count, amount, name) =>
+      Array.from({ length: count }, (_, at) => [addressText(randomBytes(32), "smtdev"), amount, name, `${name} ${at}`]),
+    outcomes: (results) => {
+      const counts: Record<string, number> = {};
+      for (const kind of results.map(({ fails, replayed }: any) => fails ?? (replayed ? "replayed" : "new"))) counts[kind] = (counts[kind] ?? 0) + 1;
+      return counts;
+    },
     logins: () => {
       const before = this.#logins;
       this.#logins = this.endpoint.logins.size;
@@ -213,6 +228,7 @@ class Client {
   }
 
   async #answer(call: Call): Promise<Reply | void> {
+    this.#requests.set(call.method, (this.#requests.get(call.method) ?? 0) + 1);
     if (this.faults[0]?.on === call.method && this.faults[0].swallow) {
       const fault = this.faults[0].lasts ? this.faults[0] : this.faults.shift()!;
       return fault.refuse ? { error: refuse(fault.refuse, fault.retryable, fault.details) } : { result: {} };

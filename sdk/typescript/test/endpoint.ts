@@ -26,8 +26,8 @@ export interface Call {
   method: string;
   params: any;
   line: Line;
-  /** Passes the call on to the node. */
-  honest(): Promise<Reply>;
+  /** Passes the call on to the node, perhaps with other parameters. */
+  honest(params?: object): Promise<Reply>;
 }
 
 /** Returns the reply to a call, or nothing to leave it unanswered. */
@@ -143,8 +143,10 @@ export class Endpoint {
       const { id, method, params, login } = JSON.parse(String(data));
       if (login) this.logins.add(login);
       if (method === "smt_submitTransaction") this.payments.add(params.payment);
+      if (method === "smt_submitTransactions") for (const payment of params.payments) this.payments.add(payment);
       if (method === "smt_submitOperation") this.operations.add(params.operation);
-      const honest = () => opened.then(() => new Promise<Reply>((done) => (waiting.set(id, done), node.send(String(data)))));
+      const text = (changed?: object) => (changed ? JSON.stringify({ jsonrpc: "2.0", id, method, params: changed, login }) : String(data));
+      const honest = (changed?: object) => opened.then(() => new Promise<Reply>((done) => (waiting.set(id, done), node.send(text(changed)))));
       const reply = await this.answer({ id, method, params, line, honest });
       if (reply) line.send(JSON.stringify({ jsonrpc: "2.0", id, ...reply }));
     });

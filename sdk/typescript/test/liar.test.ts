@@ -50,6 +50,13 @@ const CARELESS: [string, RegExp, Application][] = [
   }],
 ];
 
+/** A step `pay many` as the single payments that it stands for. */
+const eachOf = ([, lines]: Step, outcome: Outcome): [Step, Outcome][] =>
+  (lines as unknown[][]).map(([payee, amount, memo, key], at) => {
+    const result = outcome.gives?.[at] ?? outcome;
+    return [["pay", payee, amount, memo, "final", key], result.fails ? result : { gives: result }];
+  });
+
 /** One language's run: what was asked, and what came of it. */
 class Run {
   readonly faults: string[] = [];
@@ -114,6 +121,7 @@ class Run {
       if (Date.now() - began > TIMEOUT_MS + LATE_MS_MAX) this.faults.push(`${step[0]} has outlasted its timeout`);
       if (outcome.fails) this.counts.failures++;
       if (step[0] === "pay") asked.push([step, outcome]);
+      if (step[0] === "pay many") asked.push(...eachOf(step, outcome));
     }
     await runner.end();
     endpoint.close();
@@ -122,12 +130,19 @@ class Run {
 
   /** Each call has an argument of its own. Payments often have the terms of an earlier one, with its idempotency key if it had one. */
   #step(draw: Draw, settings: object, asked: [Step, Outcome][]): Step {
-    const kind = draw(16);
+    const kind = draw(20);
     if (kind === 0) return ["connect", settings];
     if (kind === 1) return ["total"];
     if (kind < 7) return ["add", ++this.counts.calls];
     if (kind < 11 && asked.length > 0) return pick(draw, asked.slice(-4))[0];
     const name = `order ${draw(2 ** 30)}`;
+    if (kind >= 16) {
+      // A list repeats some recent payments, and adds new ones.
+      const recent = asked.slice(-8).filter(([step]) => step[5] !== null && draw(2) === 0);
+      const again = new Map(recent.map(([[, payee, amount, memo, , key]]) => [key, [payee, amount, memo, key]]));
+      const added = Array.from({ length: 1 + draw(5) }, (_, at) => [this.#payee, 1 + draw(5), `${name} ${at}`, `${name} ${at}`]);
+      return ["pay many", [...again.values(), ...added]];
+    }
     return ["pay", this.#payee, 1 + draw(5), name, "final", draw(2) === 0 ? name : null];
   }
 

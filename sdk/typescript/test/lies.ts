@@ -37,7 +37,10 @@ export async function loot(url: string, folder: string) {
   return { development, value, id: id as string, receipt: receipt as string, foreignReceipt: foreign.receipt as string, seqProof };
 }
 
-const isSubmission = ({ method }: Call) => method === "smt_submitTransaction" || method === "smt_submitOperation";
+const isSubmission = ({ method }: Call) => method.startsWith("smt_submit");
+/** The reply to a submission that says this about each of its payments. */
+const forEach = ({ params }: Call, say: (payment: string) => Reply): Reply =>
+  params.payments ? { result: { outcomes: params.payments.map(say) } } : say(params.payment);
 const edit = async (call: Call, fields: object): Promise<Reply> => ({ result: { ...(await call.honest()).result, ...fields } });
 
 /** Endpoints that follow one plan in every answer. The common cases name them. */
@@ -53,7 +56,7 @@ export function plans(loot: Loot) {
     if (call.method === "smt_getTransaction") return edit(call, { stage: "void" });
     return call.honest();
   };
-  const denial = ({ method }: Call) => ({ error: refuse(method === "smt_submitOperation" ? "seq_used" : "void", false, { used_by: loot.id }) });
+  const denial = (call: Call) => forEach(call, () => ({ error: refuse(call.method === "smt_submitOperation" ? "seq_used" : "void", false, { used_by: loot.id }) }));
   const { development, value } = loot;
   return {
     honest: (call) => call.honest(),
@@ -64,9 +67,41 @@ export function plans(loot: Loot) {
       if (call.method === "smt_submitOperation") {
         return { result: { id: readOperation(call.params.operation).id, shard: "0", ordinal: "1", answer: "00" } };
       }
-      if (call.method !== "smt_submitTransaction") return misprove(call);
-      return { result: { id: readPayment(call.params.payment).id, shard: "0", stage: "credited", epoch: "1", receipt: loot.receipt } };
+      if (!isSubmission(call)) return misprove(call);
+      return forEach(call, (payment) => ({ result: { id: readPayment(payment).id, shard: "0", stage: "credited", epoch: "1", receipt: loot.receipt } }));
     },
+    /** Lets a run take effect, and gives each payment the receipt of its neighbour, which has the same signatures. */
+    "shifts receipts": async (call) => {
+      if (!call.params.payments) return isSubmission(call) ? denial(call) : misprove(call);
+      const reply = await call.honest();
+      const results = reply.result?.outcomes.flatMap(({ result }: Reply) => result ?? []) ?? [];
+      const receipts = results.map(({ receipt }: { receipt: string }) => receipt);
+      results.forEach((result: { receipt: string }, at: number) => (result.receipt = receipts[at + 1] ?? loot.receipt));
+      return reply;
+    },
+    /** Lets a run take effect, and changes a bit of each receipt's path but the last one's. So the signatures are those of a valid receipt. */
+    "breaks paths": async (call) => {
+      if (!call.params.payments) return isSubmission(call) ? denial(call) : misprove(call);
+      const reply = await call.honest();
+      for (const [at, { result }] of (reply.result?.outcomes.slice(0, -1) ?? []).entries()) {
+        if (!result?.receipt) continue;
+        const [receipt, payment] = [Buffer.from(result.receipt, "hex"), Buffer.from(call.params.payments[at], "hex")];
+        // The index and the number of siblings follow the payment.
+        receipt[receipt.indexOf(payment) + payment.length + 6]! ^= 1;
+        result.receipt = receipt.toString("hex");
+      }
+      return reply;
+    },
+    /** Passes on the payments with the memo `early`, and keeps the others for later. */
+    "passes early ones": async (call) => {
+      const isEarly = (payment: string) => readPayment(payment).memo === "early";
+      if (!call.params.payments) return call.params.payment && !isEarly(call.params.payment) ? { error: refuse("overloaded", true) } : call.honest();
+      const early = call.params.payments.filter(isEarly);
+      const outcomes = early.length > 0 ? (await call.honest({ ...call.params, payments: early })).result?.outcomes : [];
+      return forEach(call, (payment) => outcomes?.[early.indexOf(payment)] ?? { error: refuse("overloaded", true) });
+    },
+    /** Lets a run take effect, but answers only for a few payments at once, as a node with a small limit on replies does. */
+    "limits replies": (call) => call.honest().then((reply) => (call.params.payments?.length > 20 ? { error: refuse("response_too_large") } : reply)),
     /** Keeps everything for later and says that no node would ever take it. */
     rejects: (call) => (isSubmission(call) ? { error: refuse("amount_zero") } : misprove(call)),
     /** Keeps everything for later and asks for patience. */
@@ -125,6 +160,7 @@ function damage(draw: Draw, value: any): unknown {
 /** Which plans have a lie for a method. */
 const PLANS_FOR: Record<string, (keyof ReturnType<typeof plans>)[]> = {
   smt_submitTransaction: ["denies", "pretends", "rejects"],
+  smt_submitTransactions: ["denies", "pretends", "rejects", "shifts receipts", "breaks paths"],
   smt_submitOperation: ["denies", "pretends", "rejects"],
   smt_getAccount: ["runs ahead"],
   smt_getReceipt: ["denies"],

@@ -130,7 +130,7 @@ test("a hand-over that one wallet has verified protects the next one with that j
   const sender = (journal: Journal) => new Sender(once as any, ofRecords(), payment.payerKey, journal);
   const [journal, deadline] = [Journal.inMemory(), new Deadline()];
   await assert.rejects(sender(journal).prepare(undefined, deadline), /not a quorum/);
-  await sender(journal).settle({ number: 0, payment, open: [] }, deadline);
+  assert.equal((await sender(journal).settle([{ number: 0, place: 0, count: 1, payment }], [], deadline)).cause, undefined);
   await assert.rejects(sender(journal).prepare(undefined, deadline), /closed since/);
 });
 

@@ -3,7 +3,7 @@
 use super::connection::Connection;
 use super::object::Iter;
 use super::runtime::block_on;
-use crate::{Address, HistoryEntry, OpenPayment, Payment, Result, Signer, Stage};
+use crate::{Address, HistoryEntry, OpenPayment, Payment, Payout, Result, Signer, Stage};
 use std::path::Path;
 use std::time::Duration;
 
@@ -91,6 +91,11 @@ impl Wallet {
         wait: impl Into<Option<Stage>>,
     ) -> Result<Payment> {
         block_on(self.0.pay_once(idempotency_key, payee, amount, memo, wait))
+    }
+
+    /// See [`crate::Wallet::pay_many`].
+    pub fn pay_many(&self, payouts: &[Payout]) -> Result<Vec<Result<Payment>>> {
+        block_on(self.0.pay_many(payouts))
     }
 
     /// See [`crate::Wallet::buy_gas`].

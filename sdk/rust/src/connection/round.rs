@@ -46,7 +46,7 @@ impl Endpoint for Round {
             };
             match query {
                 // The sender repeats these by itself, and minds its deadline.
-                Query::Submit(..) | Query::Outcome(..) => call().await,
+                Query::Submit(..) | Query::SubmitAll(..) | Query::Outcome(..) => call().await,
                 _ => self.connection.once_each(call).await,
             }
         };

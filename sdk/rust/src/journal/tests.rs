@@ -49,7 +49,7 @@ fn sign_next(dir: &Path, amount: u64, key: Option<&str>) -> Result<Entry> {
             lock.record(Entry { key: key.map(str::to_owned), ..signed(seq.0, amount) })?
         }
     };
-    journal.secure(&entry).map(|()| entry)
+    journal.secure(slice::from_ref(&entry)).map(|()| entry)
 }
 
 #[test]
@@ -116,8 +116,8 @@ fn outcome_is_told_once_there_is_one() {
         journal.reported(Seq(0)).unwrap();
         let on_its_way = Note { state: State::Signed, is_open: true, is_certified: false, is_accepted: true };
         assert_eq!(journal.note(Seq(0)).unwrap(), on_its_way);
-        journal.finish(Seq(0), b"first").unwrap();
-        journal.finish(Seq(0), b"second").unwrap();
+        journal.finish(&[(Seq(0), b"first".to_vec())]).unwrap();
+        journal.finish(&[(Seq(0), b"second".to_vec())]).unwrap();
         assert_eq!(journal.receipt(Seq(0)).unwrap().unwrap(), b"first");
         assert_eq!(journal.open_entries().unwrap(), [signed(0, 5)]);
         journal.reported(Seq(0)).unwrap();
@@ -148,8 +148,8 @@ fn paying_reads_only_the_newest_and_the_open_payments() {
     in_both_stores(|journal, _| {
         for seq in 0..8 {
             let entry = lock_within(&journal, 0).unwrap().record(keyed(seq, &format!("order {seq}"))).unwrap();
-            journal.secure(&entry).unwrap();
-            journal.finish(Seq(seq), b"receipt").unwrap();
+            journal.secure(&[entry]).unwrap();
+            journal.finish(&[(Seq(seq), b"receipt".to_vec())]).unwrap();
             if seq != 2 {
                 journal.reported(Seq(seq)).unwrap();
             }
@@ -166,8 +166,8 @@ fn second_payment_with_a_key_may_not_be_sent() {
     in_both_stores(|journal, _| {
         let lock = lock_within(&journal, 0).unwrap();
         let [first, second] = [0, 1].map(|seq| lock.record(keyed(seq, "order")).unwrap());
-        journal.secure(&first).unwrap();
-        assert!(journal.secure(&second).is_err());
+        journal.secure(&[first]).unwrap();
+        assert!(journal.secure(&[second]).is_err());
     });
 }
 
@@ -193,6 +193,37 @@ fn no_crash_gives_a_seq_or_a_key_to_two_payments() {
         assert_eq!(all.iter().filter_map(|entry| entry.key.as_deref()).collect::<Vec<_>>(), ["a", "b"]);
         // Seqs have no gap: a crash loses no number, and hides no payment.
         assert_eq!(open(dir.path()).seqs().unwrap(), (0..all.len() as u64).map(Seq).collect::<Vec<_>>());
+    }
+}
+
+/// Crashes at every step of recording a run, then records the rest as a new process would.
+#[test]
+fn crash_leaves_the_first_payments_of_a_run_with_their_keys() {
+    let (keys, mut steps) = (["a", "b", "c", "d"], 0);
+    let run: Vec<_> = (0..).zip(keys).map(|(seq, key)| keyed(seq, key)).collect();
+    let receipts: Vec<_> = (0..4).map(|seq| (Seq(seq), vec![seq as u8; 100])).collect();
+    let complete = |dir: &Path| {
+        let journal = open(dir);
+        let known = journal.by_keys(&keys)?;
+        assert_eq!(known, run[..known.len()]);
+        lock_within(&journal, 0)?.record_all(&run[known.len()..])?;
+        journal.secure(&run)?;
+        journal.finish(&receipts)?;
+        journal.close(&[0, 1, 2, 3].map(Seq))
+    };
+    loop {
+        let dir = tempfile::tempdir().unwrap();
+        crash::AFTER.set(Some(steps));
+        let first = complete(dir.path());
+        crash::AFTER.set(None);
+        complete(dir.path()).unwrap();
+        let journal = open(dir.path());
+        assert_eq!((journal.by_keys(&keys).unwrap(), journal.open_entries().unwrap()), (run.clone(), vec![]));
+        assert!(receipts.iter().all(|(seq, receipt)| journal.receipt(*seq).unwrap().as_ref() == Some(receipt)));
+        if first.is_ok() {
+            break;
+        }
+        steps += 1;
     }
 }
 
@@ -258,7 +289,7 @@ fn busy_lock_is_said_after_the_time_allowed() {
     let held = lock(dir.path());
     assert!(matches!(lock_within(&open(dir.path()), 0), Err(JournalError::Busy)));
     // Outcomes are written while another process signs.
-    open(dir.path()).finish(Seq(0), b"receipt").unwrap();
+    open(dir.path()).finish(&[(Seq(0), b"receipt".to_vec())]).unwrap();
     drop(held);
     assert!(lock_within(&open(dir.path()), 0).is_ok());
 }

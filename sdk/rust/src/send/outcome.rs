@@ -13,6 +13,9 @@ use tokio::time::Instant;
 /// How far back a wallet searches for the payment of an idempotency key, unless it is told otherwise.
 pub const IDEMPOTENCY_PERIOD: Duration = Duration::from_secs(24 * 3600);
 
+/// Most payments that are signed and submitted together. A node holds 1,024 of one payer.
+pub const RUN_MAX: usize = 1_000;
+
 /// First pause between two tries; doubles up to [`PAUSE_MAX`].
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 
@@ -337,12 +340,17 @@ impl SendError {
 
     /// Once the request's payment is signed, no error may pass for one after which nothing was signed.
     pub(super) fn concerning(self, entry: &Entry) -> SendError {
-        let cause = match self {
-            error if error.payment().is_some() => return error,
-            SendError::InTheWay { seq, id, .. } => {
+        if self.payment().is_some() { self } else { self.holding_up(entry) }
+    }
+
+    /// The error of a signed payment that has no outcome because of this error, which is not its own.
+    pub(super) fn holding_up(&self, entry: &Entry) -> SendError {
+        let earlier = if let SendError::InTheWay { seq, id, .. } = self { Some((*seq, *id)) } else { self.payment() };
+        let cause = match earlier {
+            Some((seq, id)) => {
                 Error::passing("in_the_way", format!("the earlier payment {id} at seq {seq} has no outcome yet"))
             }
-            other => Error::passing("store", other.to_string()),
+            None => Error::passing("store", self.to_string()),
         };
         SendError::Unfinished { seq: entry.seq(), id: entry.id(), stage: None, waits: None, cause: Box::new(cause) }
     }

@@ -29,13 +29,15 @@ pub async fn await_reply(
 }
 
 impl Sender<'_> {
-    /// Sends a payment until it has reached the wanted stage. At an object, every stage after `final` is the object's verified answer.
-    pub(super) async fn push(&self, entry: &Entry, patience: Patience) -> Result<Sent> {
-        if !entry.signed.payment.payee.is_object() || patience.wait <= Progress::Final {
-            return self.deliver(entry, patience).await;
+    /// Adds the object's verified answer to a final payment, if its payee is an object.
+    pub(crate) async fn answered(&self, sent: Result<Sent>, patience: Patience) -> Result<Sent> {
+        let sent = sent?;
+        let entry = &sent.entry;
+        if !entry.signed.payment.payee.is_object() {
+            return Ok(sent);
         }
-        let sent = self.deliver(entry, Patience { wait: Progress::Final, ..patience }).await?;
-        let Payment { answer, refusal, receipt, .. } = Box::pin(self.reply(entry, patience)).await?;
+        let reply = Box::pin(self.reply(entry, patience)).await.map_err(|error| error.concerning(entry));
+        let Payment { answer, refusal, receipt, .. } = reply?;
         if let Some(refusal) = refusal {
             return Err(SendError::Returned { seq: entry.seq(), id: entry.id(), refusal, receipt });
         }

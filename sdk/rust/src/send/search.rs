@@ -1,4 +1,4 @@
-//! Searches an account's earlier seqs for the payment of an idempotency key, which another device may have made.
+//! Searches an account's earlier seqs for the payments of idempotency keys, which another device may have made.
 //!
 //! The key determines the payment's nonce. The search walks back from the seq that would be signed, and passes a seq only if the journal has
 //! paid it, or with a verified receipt or seq proof. It ends at seq 0, or at a payment that is older than the period.
@@ -15,7 +15,7 @@ use crate::network::ProofError;
 use serde::{Deserialize, Serialize};
 use smt_types::proof::Fate;
 use smt_types::{Address, Domain, PublicKey, Seq, SignedPayment, Slot, hash};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// Most spans that a search passes, and that a journal keeps. Each payment of another device is one.
@@ -53,7 +53,7 @@ struct Span {
     nonce: Option<u64>,
 }
 
-/// The search for one nonce.
+/// One search, for any number of nonces.
 struct Search<'a> {
     sender: &'a Sender<'a>,
     payer: Address,
@@ -61,6 +61,11 @@ struct Search<'a> {
     is_worth_storing: bool,
     /// All seqs from here on are passed.
     reached: u64,
+    /// The nonces that are not found yet.
+    wanted: BTreeSet<u64>,
+    /// The payments with such nonces that were fetched, by seq. They count once the search reaches them.
+    fetched: BTreeMap<u64, Found>,
+    found: BTreeMap<u64, Found>,
 }
 
 /// The nonce of the payment with an idempotency key.
@@ -71,21 +76,23 @@ pub(super) fn nonce(payer: &PublicKey, key: &str) -> u64 {
 }
 
 impl Sender<'_> {
-    /// The payment with this nonce below the seq `next`. `None` proves that there is none within the period.
+    /// The payments below the seq `next` that have one of these nonces, by nonce. The others are proven to be unused within the period.
     pub(super) async fn search(
         &self,
         next: Slot,
-        nonce: u64,
+        wanted: BTreeSet<u64>,
         period: Duration,
         patience: Patience,
-    ) -> Result<Option<Found>> {
+    ) -> Result<BTreeMap<u64, Found>> {
         // A damaged file only costs a longer search.
         let searched = self.journal.searched(128 * SPANS_MAX).and_then(|bytes| serde_json::from_slice(&bytes).ok());
         let searched = searched.unwrap_or_default();
-        let mut search = Search { sender: self, payer: next.payer, searched, is_worth_storing: false, reached: 0 };
+        let (payer, fetched, found) = (next.payer, BTreeMap::new(), BTreeMap::new());
+        let mut search =
+            Search { sender: self, payer, searched, is_worth_storing: false, reached: 0, wanted, fetched, found };
         let (mut backoff, mut pruned) = (Backoff::new(patience), 0);
-        let found = loop {
-            let cause = match search.walk(next.seq.0, nonce, self.epochs_in(period)).await {
+        let end = loop {
+            let cause = match search.walk(next.seq.0, self.epochs_in(period)).await {
                 Err(SendError::Call(cause)) => cause,
                 end => break end,
             };
@@ -99,7 +106,7 @@ impl Sender<'_> {
             let kept = search.searched.compacted(self.epochs_in(period.max(IDEMPOTENCY_PERIOD)));
             self.journal.keep_searched(&serde_json::to_vec(&kept).expect("numbers have a JSON form"))?;
         }
-        found
+        end.map(|()| search.found)
     }
 
     /// The most epochs that can pass in a period. Unequal clocks allow two for each epoch's length, which is a second at most while a
@@ -112,16 +119,20 @@ impl Sender<'_> {
 
 impl Search<'_> {
     /// Makes one attempt. It fails with [`SendError::Call`] if another one may get further.
-    async fn walk(&mut self, next: u64, nonce: u64, epochs: u64) -> Result<Option<Found>> {
+    async fn walk(&mut self, next: u64, epochs: u64) -> Result<()> {
         let (mut settled_by, mut passed, mut has_epoch) = (u64::MAX, 0, false);
         self.reached = next;
-        while self.reached > 0 && settled_by.saturating_add(epochs) > self.searched.epoch {
+        while !self.wanted.is_empty() && self.reached > 0 && settled_by.saturating_add(epochs) > self.searched.epoch {
             let below = self.searched.spans.range(..self.reached).next_back().map(|(first, span)| (*first, *span));
             let floor = below.map_or(0, |(_, span)| span.end);
             match below.filter(|_| floor >= self.reached) {
-                Some((_, span)) if span.nonce == Some(nonce) => {
-                    let found = self.fetch(1).await?.ok_or_else(|| SendError::Call(unreadable("receipts")))?;
-                    return Ok(Some(found));
+                Some((seq, Span { nonce: Some(nonce), .. })) if self.wanted.contains(&nonce) => {
+                    if !self.fetched.contains_key(&seq) {
+                        self.fetch(PAGE_MAX.min(self.wanted.len() as u64).min(self.reached)).await?;
+                    }
+                    let found = self.fetched.remove(&seq).ok_or_else(|| SendError::Call(unreadable("receipts")))?;
+                    self.wanted.remove(&nonce);
+                    self.found.insert(nonce, found);
                 }
                 Some(_) if passed >= SPANS_MAX => {
                     return Err(self.failed(format!("other devices have made over {SPANS_MAX} payments since")));
@@ -130,10 +141,10 @@ impl Search<'_> {
                 None if self.pass_own(floor)? => {}
                 // With a newer epoch, the last span may turn out to be old enough.
                 None if !has_epoch => has_epoch = self.learn_epoch().await.map(|()| true)?,
-                None => drop(self.fetch(PAGE_MAX.min(self.reached - floor)).await?),
+                None => self.fetch(PAGE_MAX.min(self.reached - floor)).await?,
             }
         }
-        Ok(None)
+        Ok(())
     }
 
     /// Adds a span for the journal's own payments that come next, down to `floor`. The journal knows their keys.
@@ -160,9 +171,9 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// Adds spans for the seqs that come next: at least one, and at most `limit`. Returns the last payment among them.
-    async fn fetch(&mut self, limit: u64) -> Result<Option<Found>> {
-        let (sender, mut seq, mut last) = (self.sender, self.reached, None);
+    /// Adds spans for the seqs that come next: at least one, and at most `limit`.
+    async fn fetch(&mut self, limit: u64) -> Result<()> {
+        let (sender, mut seq) = (self.sender, self.reached);
         let query = Query::PayerReceipts(sender.show(&self.payer), Seq(seq), limit);
         let reply = sender.endpoint.ask(query).await.map_err(SendError::Call)?;
         for text in list(&reply, "receipts", limit as usize).map_err(SendError::Call)? {
@@ -173,16 +184,19 @@ impl Search<'_> {
                 return Err(SendError::Call(bad_reply("the endpoint has sent the receipt of another seq")));
             }
             self.searched.spans.insert(seq - 1, Span { end: seq, epoch: shown.epoch().0, nonce: Some(payment.nonce) });
-            (seq, last) = (seq - 1, Some((shown.payment().clone(), receipt)));
+            seq -= 1;
+            if self.wanted.contains(&payment.nonce) {
+                self.fetched.insert(seq, (shown.payment().clone(), receipt));
+            }
         }
-        if last.is_none() {
+        if seq == self.reached {
             let slot = Slot { payer: self.payer, seq: Seq(seq - 1) };
             if sender.network.fate(sender.endpoint, &slot, &reply["void"]).await.map_err(unproven)? != Fate::Void {
                 return Err(SendError::Call(bad_reply("the endpoint has withheld a receipt")));
             }
             self.searched.spans.insert(seq - 1, Span { end: seq, epoch: u64::MAX, nonce: None });
         }
-        Ok(last)
+        Ok(())
     }
 
     fn failed(&self, cause: String) -> SendError {

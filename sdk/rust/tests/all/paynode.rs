@@ -508,6 +508,13 @@ impl PayNode {
         Ok(match query {
             Query::Account(address) => json!(self.account(&address.to_string())?),
             Query::Submit(signed, ..) => json!(self.submit(signed)?),
+            Query::SubmitAll(all, ..) => {
+                let outcome = |signed| match self.submit(signed) {
+                    Err(CallError::Rpc(error)) => Ok(json!({ "error": error })),
+                    submitted => submitted.map(|result| json!({ "result": result })),
+                };
+                json!({ "outcomes": all.iter().map(outcome).collect::<Result<Vec<_>, _>>()? })
+            }
             Query::Receipt(id) => json!({ "receipt": hex::encode(self.receipt(id)?) }),
             Query::Outcome(..) => return Err(RpcError::new(ErrorKind::Timeout, "this node runs no objects").into()),
             Query::PayerReceipts(_, before, limit) => json!(self.payer_receipts(before.0, limit)?),

@@ -1,0 +1,105 @@
+//! Pays a list of payees, in runs of consecutive seqs.
+
+use super::{Relay, Wallet, received, unsigned};
+use crate::send::{RUN_MAX, Request, Run, Sender};
+use crate::signer::Checked;
+use crate::{Address, Error, Payment, Result};
+use smt_types::Amount;
+use std::collections::BTreeSet;
+
+/// One payment of [`Wallet::pay_many`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Payout {
+    /// Who is paid.
+    pub payee: Address,
+    /// Base units, without the fee.
+    pub amount: u64,
+    /// The note to the payee. It may be empty.
+    pub memo: Vec<u8>,
+    /// Names this payment, as in [`Wallet::pay_once`].
+    pub idempotency_key: String,
+}
+
+impl Wallet {
+    /// Makes many payments, much faster than [`pay_once`](Self::pay_once) would, and returns the result that it would give for each, in
+    /// the order of the list. Repeat the call until none is retryable: with one journal, no idempotency key is paid twice.
+    ///
+    /// It signs, stores and submits up to 1,000 payments at once, and each 1,000 have the whole timeout. So do not use the same keys on
+    /// another device meanwhile, because a signed payment cannot be withdrawn.
+    ///
+    /// # Errors
+    /// Only if it has signed nothing. It first checks each payout, and that the account can afford all that are unpaid. For an invalid one,
+    /// the details have its `index`.
+    pub async fn pay_many(&self, payouts: &[Payout]) -> Result<Vec<Result<Payment>>> {
+        let (requests, signer) = (self.requests(payouts).await?, Checked::new(&*self.signer));
+        let (mut results, mut has_signed) = (Vec::new(), false);
+        for part in requests.chunks(RUN_MAX) {
+            // A run checks only its own payments.
+            let whole = (results.is_empty() && requests.len() > RUN_MAX).then_some(&requests[..]);
+            match Box::pin(self.pay_run(&signer, part, whole, &mut results, &mut has_signed)).await {
+                Err(error) if !has_signed => return Err(error),
+                Err(error) => results.resize(requests.len(), Err(error)),
+                Ok(()) => continue,
+            }
+            break;
+        }
+        Ok(results)
+    }
+
+    /// Checks the form of each payout.
+    async fn requests(&self, payouts: &[Payout]) -> Result<Vec<Request>> {
+        let (network, _) = self.open().await?;
+        let (payer, mut keys) = (Checked::new(&*self.signer).public()?.address(), BTreeSet::new());
+        let relay = Relay::new(&self.connection, self.patience().deadline);
+        let mut request = |Payout { payee, amount, memo, idempotency_key: key }: &Payout| {
+            let request = Request::new(payee.within(network.prefix())?, Amount(*amount), memo.clone());
+            let (idempotency_key, idempotency_period) = (Some(key.clone()), self.idempotency_period);
+            let request = Request { idempotency_key, idempotency_period, ..request };
+            request.check(&payer).map_err(|error| unsigned(error, &relay))?;
+            let repeated = || Error::new("invalid_value", "an earlier payout has the same idempotency key");
+            keys.insert(key.clone()).then_some(request).ok_or_else(repeated)
+        };
+        let at = |index: usize, error: Error| Error {
+            message: format!("payout {index}: {}", error.message),
+            details: [("index".into(), index.to_string())].into(),
+            ..error
+        };
+        payouts.iter().enumerate().map(|(index, payout)| request(payout).map_err(|error| at(index, error))).collect()
+    }
+
+    /// Sends one run, after checking the `whole` list. Adds its results, unless the call can still fail as a whole.
+    async fn pay_run(
+        &self,
+        signer: &Checked,
+        requests: &[Request],
+        whole: Option<&[Request]>,
+        results: &mut Vec<Result<Payment>>,
+        has_signed: &mut bool,
+    ) -> Result<()> {
+        let ((network, journal), patience) = (self.open().await?, self.patience());
+        let endpoint = &Relay::new(&self.connection, patience.deadline);
+        let sender = Sender { endpoint, network: &network, journal, on_resend: &|_, _| {} };
+        if let Some(whole) = whole {
+            sender.check_all(signer, whole, patience).await.map_err(|error| unsigned(error, endpoint))?;
+        }
+        let (mut run, mut ended) = (Run::default(), Vec::new());
+        let end =
+            sender.send_run(signer, requests, patience, &mut run).await.map_err(|error| unsigned(error, endpoint));
+        *has_signed |= run.has_signed;
+        if !*has_signed {
+            end.clone()?;
+        }
+        let outcomes = requests.iter().map(|request| {
+            let (sent, sender) = (run.outcomes.remove(&request.idempotency_key), &sender);
+            async move { Some(sender.answered(sent?, patience).await) }
+        });
+        for (request, sent) in requests.iter().zip(futures::future::join_all(outcomes).await) {
+            results.push(match sent {
+                Some(sent) => received(sent, request.idempotency_key.as_deref(), endpoint, &mut ended),
+                None => Err(end.clone().expect_err("a run that has ended well has an outcome for each request")),
+            });
+        }
+        drop(sender.journal.close(&ended));
+        end
+    }
+}
