@@ -186,8 +186,8 @@ impl Bench<'_> {
             ["--retain-bytes".into(), options.retain_bytes().to_string().into(), "--config".into(), settings.into()];
         let spec = Spec { node, shape, layout: Layout::Processes, genesis_flags: "" };
         let processes = Processes::start(&spec, dir, &|words| [words, flags.to_vec()].concat())?;
-        let Target { genesis, endpoints, .. } = Target::of(&processes)?;
-        let endpoints = endpoints.iter().map(|endpoint| endpoint.rpc).collect();
+        let genesis = Target::of(&processes)?.genesis;
+        let endpoints = processes.endpoints().iter().map(|endpoint| endpoint.rpc).collect();
         let home = Home { program: spec.node, dir: dir.to_owned() };
         let state = |((_, pid), replica)| (pid, home.state(format!("root/{replica}")));
         let replicas = processes.pids().into_iter().zip(0..3).map(state).collect();
@@ -198,14 +198,14 @@ impl Bench<'_> {
     /// Runs `smt-bench tps` with these flags.
     fn pay(&self, flags: &str) -> Result<Outcome> {
         let endpoints: Vec<String> = self.victim.endpoints.iter().map(ToString::to_string).collect();
-        let (endpoints, epoch_ms) = (endpoints.join(","), self.victim.genesis.epoch_ms);
+        let endpoints = endpoints.join(",");
         let few = self.options.rate.unwrap_or(SHORT_RATE).saturating_mul(5).min(PAYERS);
         let payers = if self.options.short { few } else { PAYERS };
-        let line = format!("tps --short --accounts {payers} --endpoints {endpoints} --epoch-ms {epoch_ms} {flags}");
+        let line = format!("tps --short --accounts {payers} --endpoints {endpoints} {flags}");
         let matches =
             load::options::Options::augment_args(clap::Command::new("tps")).try_get_matches_from(line.split(' '))?;
         let mut options = load::options::Options::from_arg_matches(&matches)?;
-        options.genesis = Some(self.home.path("net/genesis.bin"));
+        options.access.genesis = Some(self.home.path("net/genesis.bin"));
         // The receipts of the last seconds: the replicas soon delete older ones.
         options.every_receipt = Some(5);
         let outcome = tps::run(&options)?;

@@ -21,6 +21,7 @@ pub mod measure;
 pub mod network;
 pub mod objects;
 pub mod peers;
+pub mod posts;
 pub mod proofs;
 pub mod report;
 pub mod result;

@@ -5,6 +5,9 @@
 //! | [`options`] | the command line of `tps` |
 //! | [`schedule`] | when payments are due |
 //! | [`accounts`] | who pays whom, signatures made in advance, expected balances |
+//! | [`funding`] | accounts that one key funds, and their refund |
+//! | [`parts`] | several generators of one run |
+//! | [`calls`] | calls of an object beside the payments |
 //! | [`ledger`], [`pending`] | every payment of the run and its outcome; no I/O |
 //! | [`figures`] | figures of a step: latencies, seconds, the generator's delay |
 //! | [`wire`], [`ids`] | calls as text, ids out of text |
@@ -12,7 +15,7 @@
 //! | [`engine`] | one step of load: the generator's thread |
 //! | [`session`] | runs steps: signing, marks, progress |
 //! | [`meter`] | processes and counters at the ends of a window |
-//! | [`steps`] | the search for the maximum; figures of overloaded and long runs |
+//! | [`steps`] | the search for the highest rate within a bound on latency; figures of overloaded and long runs |
 //! | [`checks`] | checks after the run |
 //! | [`progress`] | the terminal while it runs |
 //! | [`report`] | builds the [`Outcome`](crate::result::Outcome) |
@@ -22,13 +25,16 @@
 //! uses the ledger; the sockets send it what they read through a channel.
 
 pub mod accounts;
+pub mod calls;
 pub mod checks;
 pub mod engine;
 pub mod figures;
+pub mod funding;
 pub mod ids;
 pub mod ledger;
 pub mod meter;
 pub mod options;
+pub mod parts;
 pub mod pending;
 pub mod progress;
 pub mod report;

@@ -5,11 +5,15 @@ use std::process::ExitCode;
 
 use anyhow::{Context, Result, ensure};
 use clap::{Parser, Subcommand};
-use smt_bench::load::options::Options;
-use smt_bench::load::tps;
+use smt_bench::load::options::{Options, Output};
+use smt_bench::load::{funding, tps};
+use smt_bench::network::access::Access;
 use smt_bench::report;
 use smt_bench::result::{Outcome, Verdict};
 use smt_types::address::Hrp;
+
+/// The exit code of a run that has missed a threshold, as in k6.
+const MISSED: u8 = 99;
 
 /// Load generator and benchmark harness.
 #[derive(Parser)]
@@ -23,12 +27,24 @@ struct Cli {
 enum Command {
     /// Certified payments a second, and their latencies.
     Tps(Box<Options>),
+    /// Join the results of the generators of one run of `tps --part`.
+    Merge {
+        /// What each has written with --json.
+        #[arg(value_name = "FILE", required = true)]
+        files: Vec<PathBuf>,
+        #[command(flatten)]
+        output: Output,
+    },
+    /// Return the money that is left in the accounts of `tps` to the key that has funded them.
+    Refund(Access),
     /// Operations on a shared object beside payments: latency, CPU time, and the pause after the sequencer was killed.
     Objects(smt_bench::objects::Options),
     /// Payments and operations among replicas that are far apart: latency in round trips, and changes of the sequencer.
     Far(smt_bench::objects::far::Options),
     /// Private transfers: the time to prove, their highest rate, and the latency of payments beside them.
     Private(smt_bench::objects::private::Options),
+    /// The time of a replica's programs thread for a post to the chat, beside that of the bare module.
+    Posts(smt_bench::posts::Options),
     /// Writes, reads and watchers beside etcd and PostgreSQL.
     Peers(smt_bench::peers::Options),
     /// Payments, a chat, a shielded pool and a new replica in a shard with public limits, while attackers spend their money on it.
@@ -74,9 +90,12 @@ enum Command {
 fn main() -> ExitCode {
     let outcome = match Cli::parse().command {
         Command::Tps(options) => on_a_thread(*options),
+        Command::Merge { files, output } => merge(&files, &output),
+        Command::Refund(access) => funding::refund(&access).map(|()| ExitCode::SUCCESS),
         Command::Objects(options) => smt_bench::objects::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Far(options) => smt_bench::objects::far::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Private(options) => smt_bench::objects::private::run(&options).map(|()| ExitCode::SUCCESS),
+        Command::Posts(options) => smt_bench::posts::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Peers(options) => smt_bench::peers::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Hostile(options) => smt_bench::hostile::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Attack(options) => smt_bench::hostile::victim::run(&options).map(|()| ExitCode::SUCCESS),
@@ -91,29 +110,44 @@ fn main() -> ExitCode {
         Command::Html { json, html } => page(&json, &html),
     };
     outcome.unwrap_or_else(|error| {
-        eprintln!("error: {error:#}");
+        // Errors quote endpoints, which must not be able to control the terminal.
+        format!("error: {error:#}").lines().for_each(|line| eprintln!("{}", smt_base::output::one_line(line)));
         ExitCode::FAILURE
     })
 }
 
 /// The generator's thread has a name of its own, so that reports can tell it from the rest.
 fn on_a_thread(options: Options) -> Result<ExitCode> {
-    let work = move || tps(&options);
+    let work = move || publish(&tps::run(&options)?, &options.output);
     let thread = std::thread::Builder::new().name("generator".into()).spawn(work).context("starting a thread")?;
     thread.join().unwrap_or_else(|_| Err(anyhow::anyhow!("the generator panicked")))
 }
 
-/// 0: complete, every check that was made passed. 1: otherwise.
-fn tps(options: &Options) -> Result<ExitCode> {
-    let outcome = tps::run(options)?;
-    if let Some(path) = &options.json {
-        report::json::save(path, &report::json::write(&outcome)?)?;
+fn merge(files: &[PathBuf], output: &Output) -> Result<ExitCode> {
+    let load = |path: &PathBuf| Ok((path.display().to_string(), report::json::load(path)?));
+    publish(&report::merge::merge(&files.iter().map(load).collect::<Result<Vec<_>>>()?)?, output)
+}
+
+/// Writes the reports. Exit code 1 means that the run is incomplete or has failed a check, and [`MISSED`] that it is sound but too slow.
+fn publish(outcome: &Outcome, output: &Output) -> Result<ExitCode> {
+    let mut text = report::terminal::text(outcome);
+    let (verdicts, are_met) = report::require::judge(outcome, &output.require);
+    if !output.require.is_empty() {
+        text = format!("{text}\n{}", verdicts.text());
     }
-    if let Some(path) = &options.html {
-        report::json::save(path, &report::html::page(&outcome))?;
+    if output.json.as_deref() == Some(Path::new("-")) {
+        eprint!("{text}");
+        println!("{}", serde_json::to_string(outcome)?);
+    } else {
+        print!("{text}");
+        output.json.iter().try_for_each(|path| report::json::save(path, &report::json::write(outcome)?))?;
     }
-    print!("{}", report::terminal::text(&outcome));
-    Ok(if sound(&outcome) { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    output.html.iter().try_for_each(|path| report::json::save(path, &report::html::page(outcome)))?;
+    Ok(match (sound(outcome), are_met) {
+        (false, _) => ExitCode::FAILURE,
+        (true, false) => ExitCode::from(MISSED),
+        (true, true) => ExitCode::SUCCESS,
+    })
 }
 
 fn accounts(level: u8, count: u32) -> ExitCode {

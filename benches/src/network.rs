@@ -7,8 +7,10 @@
 //! | [`hostile`] | a peer that floods the replicas |
 //! | [`prover`] | a prover that runs beside them |
 //! | [`router`] | the packets between them |
+//! | [`access`] | the flags that name a running network and a key |
 //! | [`target`] | a network's genesis, endpoints and accounts |
 
+pub mod access;
 pub mod hostile;
 pub mod namespaces;
 pub mod processes;

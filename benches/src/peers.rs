@@ -25,6 +25,7 @@ use anyhow::{Context, Result};
 use clap::{ValueEnum, value_parser};
 use serde_json::json;
 
+pub(crate) use self::smt::BUDGETS;
 use self::system::Cluster;
 use self::tables::Results;
 use self::workload::{Figures, Row, System};

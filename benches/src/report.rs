@@ -5,6 +5,9 @@
 //! | [`json`] | the file, and reads it back |
 //! | [`html`] | one page, nothing fetched, no script; plots by [`plot`] |
 //! | [`terminal`] | the table at the end of a run |
+//! | [`limit`] | the sentence that says what has limited the run |
+//! | [`merge`] | one outcome from those of several generators |
+//! | [`require`] | the verdicts on the user's thresholds |
 //! | [`compare`] | the ratios of two runs, or of pairs of runs |
 //! | [`bounds`] | what a run has to show: the one table of bounds |
 //! | [`text`] | numbers and columns |
@@ -16,7 +19,10 @@ pub mod bounds;
 pub mod compare;
 pub mod html;
 pub mod json;
+pub mod limit;
+pub mod merge;
 pub mod plot;
+pub mod require;
 #[cfg(test)]
 mod sample;
 mod scale;

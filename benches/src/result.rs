@@ -11,8 +11,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use smt_hostile::Tally;
 
+use crate::load::parts::Part;
+
 /// The version of this layout; readers refuse another one.
-pub const FORMAT: u32 = 1;
+pub const FORMAT: u32 = 2;
 
 /// One run.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -24,13 +26,16 @@ pub struct Outcome {
     /// Why not, if `complete` is false.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stopped: Option<String>,
+    /// What has limited the run, if it is complete.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limit: Option<Limit>,
     /// What kind of run: named in every title.
     pub mode: Mode,
     /// How the load arrived.
     pub arrivals: Arrivals,
     /// Start of the run, seconds since 1970.
     pub started_unix_s: u64,
-    /// The source's commit, with `+dirty` where the tree was changed; "unknown" outside a checkout.
+    /// The source's commit, with `+dirty` where the tree was changed; the version of `smt-bench` outside a checkout.
     pub commit: String,
     /// Every flag in force, defaults included, and the seed: repeating the run needs nothing else.
     pub parameters: BTreeMap<String, String>,
@@ -46,7 +51,17 @@ pub struct Outcome {
     pub certified_per_second: f64,
     /// The same for every shard.
     pub certified_per_second_by_shard: Vec<f64>,
-    /// CPU of all replicas of the network divided by the payments certified, both in the window.
+    /// What `--costs` found.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub costs: Option<Costs>,
+    /// The highest rate per shard at which `--find-max` has seen p99 within its bound. The capacity is higher.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rate_within_p99: Option<f64>,
+    /// What `--call` found.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub calls: Option<Calls>,
+    /// CPU of all replicas of the network divided by the payments certified, both in the window. Batches shrink until the cores are full, so
+    /// this follows the rate. Judge code by [`Costs`] instead.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replica_cpu_us_per_payment: Option<f64>,
     /// CPU of the load generator divided by the payments certified.
@@ -80,6 +95,11 @@ pub struct Outcome {
     /// What the machine's primitives cost in this run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub calibration: Option<Calibration>,
+    /// The share of the window in which the cores of the generator's machine were busy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub machine_busy: Option<f64>,
+    /// The busiest thread of each process with replicas, as far as it is known.
+    pub busiest_threads: Vec<BusyThread>,
     /// CPU and memory of every process.
     pub processes: Vec<Process>,
     /// CPU of all replicas by stage (threads grouped by name).
@@ -112,6 +132,108 @@ pub struct Outcome {
     pub generator: Generator,
     /// What this run does not show, in a sentence or two.
     pub not_shown: String,
+    /// What `merge` needs of a run with `--part`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub part: Option<PartRecord>,
+}
+
+/// What has limited a run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Limit {
+    /// For programs.
+    pub cause: Cause,
+    /// For people, with the remedy.
+    pub text: String,
+}
+
+/// The kinds of limits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Cause {
+    /// Lost connections, timeouts or unavailable shards.
+    Failures,
+    /// The endpoints' limit for each client.
+    RateLimit,
+    /// The accounts' balances, or the object's gas.
+    Money,
+    /// The bound of `--find-max`.
+    Latency,
+    /// The network has done all that was offered.
+    OfferedRate,
+    /// One thread of a node.
+    Thread,
+    /// The cores of the machine that the generator runs on.
+    Cores,
+    /// The generator, or the number of its accounts.
+    Generator,
+    /// The number of payments in flight.
+    InFlight,
+    /// Nothing that the generator can see.
+    Unknown,
+}
+
+/// CPU time with one batch in flight per shard. It is `None` for replicas that the harness has not started.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Costs {
+    /// What a batch costs all replicas, apart from its payments.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub batch_cpu_us: Option<f64>,
+    /// What a payment in a full batch costs all replicas.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payment_cpu_us: Option<f64>,
+    /// The same as a multiple of one signature check on each replica of a shard.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payment_over_signature_checks: Option<f64>,
+    /// The busiest single thread in full batches.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub busiest_thread: Option<String>,
+    /// Its time for each payment of its shard.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub busiest_thread_us: Option<f64>,
+    /// CPU of all replicas by stage, in full batches.
+    pub stages: Vec<StageCpu>,
+}
+
+/// The busiest single thread of a process.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct BusyThread {
+    /// "replica 0-1".
+    pub process: String,
+    /// The thread's name.
+    pub thread: String,
+    /// Its share of one core in the window.
+    pub cores: f64,
+}
+
+/// Calls of an object.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Calls {
+    /// Calls that were due in a second.
+    pub offered_per_second: f64,
+    /// Calls that succeeded in a second of the window.
+    pub per_second: f64,
+    /// Calls that failed, by the error's kind. They include the warm-up.
+    pub failed: BTreeMap<String, u64>,
+    /// From the time when a call was due until its answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub latency_ms: Option<Percentiles>,
+}
+
+/// One generator's part of a run. Histograms are [encoded](crate::load::figures::encode) as text.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PartRecord {
+    /// Which one it is.
+    pub part: Part,
+    /// The first account of the whole run, and the genesis hash. They tell runs of different keys or networks apart.
+    pub accounts: String,
+    /// When its window began, in milliseconds since 1970.
+    pub window_unix_ms: u64,
+    /// Latencies of payments within a shard, by stage.
+    pub same_shard: [String; 4],
+    /// The same between shards.
+    pub cross_shard: [String; 4],
+    /// Latencies of calls.
+    pub calls: String,
 }
 
 /// The kinds of run. Figures of different kinds are never compared.
@@ -137,7 +259,7 @@ impl Mode {
             Self::Process => "all replicas in one process",
             Self::Processes => "separate processes on loopback",
             Self::Namespaces => "separate network namespaces with delay and loss",
-            Self::Endpoints => "a network started by somebody else",
+            Self::Endpoints => "a running network",
         }
     }
 }
@@ -151,6 +273,8 @@ pub enum Arrivals {
     OpenLoop,
     /// A fixed number in flight: a new one when one is certified. Latencies of a closed loop hide waiting, and say so.
     ClosedLoop,
+    /// One full batch in flight per shard.
+    FullBatches,
 }
 
 /// The machine.
@@ -260,11 +384,6 @@ pub struct Calibration {
     /// After it: a machine that others use drifts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<Primitives>,
-    /// Certified payments per CPU-second if each replica did nothing but check each payer's signature once.
-    pub signature_limit_per_cpu_second: f64,
-    /// Certified payments per replica CPU-second of this run, divided by that limit.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub ratio_to_signature_limit: Option<f64>,
 }
 
 /// One calibration.
@@ -381,9 +500,6 @@ pub struct SweepPoint {
     pub p50_ms: f64,
     /// 99 %.
     pub p99_ms: f64,
-    /// Replica CPU per certified payment.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub replica_cpu_us_per_payment: Option<f64>,
     /// Payments in flight at the end of the step minus those at its middle: a growing backlog.
     pub backlog_growth: i64,
     /// Whether the rate was held: p99 under the bound, no growing backlog, nothing given up.
@@ -501,17 +617,17 @@ pub struct Check {
     pub text: String,
 }
 
-/// What a check says. A check that could not be made has not passed.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// What a check says, from best to worst. A check that could not be made has not passed.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
     /// Held.
     Pass,
-    /// Did not hold.
-    Fail,
     /// Not made.
     #[default]
     NotMade,
+    /// Did not hold.
+    Fail,
 }
 
 /// How the generator did.

@@ -119,7 +119,7 @@ fn under_load(
     flags: &str,
     scenario: impl FnOnce(&mut Network<'_>, Instant) -> Result<()>,
 ) -> Result<Outcome> {
-    let Options { shards, replicas, rate, .. } = *network.options;
+    let Options { shards, rate, .. } = *network.options;
     let (urls, result) = (network.urls(), network.home.path("result.json"));
     checks::cost_at_rest(&urls, network.epoch_ms)?;
 
@@ -127,10 +127,10 @@ fn under_load(
     let may_go_first = output(Command::new("nice").args(["-n", "-10", "nice"])).is_ok_and(|now| now.trim() == "-10");
     let mut tps = Command::new("nice");
     tps.args(["-n", if may_go_first { "-10" } else { "0" }]).arg(std::env::current_exe()?);
-    let (endpoints, accounts) = (urls.join(",").replace("http://", ""), network.payers());
+    let (endpoints, accounts) = (urls.join(","), network.payers());
     let cross = if shards > 1 { 0.2 } else { 0.0 };
     let flags = format!(
-        "tps --endpoints {endpoints} --shards {shards} --replicas {replicas} --seed 1 --accounts {accounts} \
+        "tps --endpoints {endpoints} --seed 1 --accounts {accounts} \
          --rate {rate} --duration {seconds} --warm-up 5 --cross-share {cross} {flags}"
     );
     tps.args(flags.split_whitespace()).arg("--genesis").arg(network.home.path("net/genesis.bin"));

@@ -19,8 +19,9 @@ use smt_bench::load::accounts::{Accounts, Plan};
 use smt_bench::load::engine::{Engine, Load, Mark, Step, Watcher};
 use smt_bench::load::ledger::LoadLedger;
 use smt_bench::load::pending::Rules;
-use smt_bench::load::sockets::{Endpoint, Sockets};
+use smt_bench::load::sockets::Sockets;
 use smt_bench::measure::procfs::Reading;
+use smt_bench::network::target::{Endpoint, client};
 use smt_bench::result::Second;
 use smt_types::crypto::SecretKey;
 use smt_types::payment::MAX_PAYMENT_BYTES;
@@ -69,7 +70,7 @@ fn generate(rules: Rules, settle: Duration) -> [f64; 2] {
     let sockets =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).thread_name("sockets").enable_all().build();
     let runtime = sockets.unwrap();
-    let place = |replica| Endpoint { shard: 0, replica, rpc };
+    let place = |replica| Endpoint { shard: 0, replica, client: client(rpc) };
     let (events, received) = mpsc::channel();
     let sockets = runtime.block_on(Sockets::open(&[place(0)], &[place(1)], 2, &events)).unwrap();
     let ledger = LoadLedger::new(accounts, 1, rules);

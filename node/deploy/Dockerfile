@@ -2,7 +2,7 @@
 #
 #   docker build -f node/deploy/Dockerfile -t smt-node .
 #
-#   --build-context program=DIR     takes an unpacked archive instead, or any folder with bin/smt-node
+#   --build-context program=DIR     takes an unpacked archive instead, or any folder with bin/smt-node and bin/smt-bench
 #   --build-arg BASE=IMAGE          another Debian or Ubuntu, at least as new as the system that has compiled the program
 #   --target prover --build-context circuits=DIR
 #                                   the image for provers, with the proving keys in DIR
@@ -13,10 +13,10 @@ FROM ${BUILDER} AS build
 RUN apt-get update && apt-get install -y --no-install-recommends libclang-dev && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 COPY . .
-RUN cargo build --release --locked -p smt-node
+RUN cargo build --release --locked -p smt-node -p smt-bench
 
 FROM scratch AS program
-COPY --from=build /src/target/release/smt-node /bin/
+COPY --from=build /src/target/release/smt-node /src/target/release/smt-bench /bin/
 
 # Certificates are for endpoints with https://. A new volume inherits the owner of the folder that it is mounted on.
 FROM ${BASE} AS system

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the libraries in smt-node with their licences, and then the texts of those licences. scripts/release calls this."""
+"""Prints the libraries in smt-node and smt-bench with their licences, and then the texts of those licences. scripts/release calls this."""
 
 import argparse
 import json
@@ -14,9 +14,10 @@ TARGET = "x86_64-unknown-linux-gnu"
 # The program embeds these. sdk/typescript/notices.js has appended the licence of each package in them.
 BUNDLES = ["node/explorer/dist/explorer.js", "sdk/typescript/dist/smt-client.js"]
 HEAD = """\
-smt-node is under MIT OR Apache-2.0, and is built from the libraries below. Their unchanged sources are on crates.io and npmjs.com.
+smt-node and smt-bench are under MIT OR Apache-2.0, and are built from the libraries below. Their unchanged sources are on crates.io and
+npmjs.com.
 
-The program also contains Rust's standard library (MIT OR Apache-2.0) and, through the crates whose names end in -sys, RocksDB (Apache-2.0
+The programs also contain Rust's standard library (MIT OR Apache-2.0) and, through the crates whose names end in -sys, RocksDB (Apache-2.0
 and BSD-3-Clause), the LZ4 library (BSD-2-Clause) and mimalloc (MIT).
 """
 
@@ -43,8 +44,8 @@ def texts_of(crate):
 
 
 def crates():
-    """Those of the program, and of the light client that it embeds."""
-    tree = cargo("tree", "-p", "smt-node", "-p", "smt-verify-wasm", "--target", TARGET, "--edges", "normal", "--prefix", "none")
+    """Those of the programs, and of the light client that smt-node embeds."""
+    tree = cargo("tree", "-p", "smt-node", "-p", "smt-bench", "-p", "smt-verify-wasm", "--target", TARGET, "--edges", "normal", "--prefix", "none")
     used = set(re.findall(r"^(\S+) v(\S+)", tree, re.M))
     for crate in json.loads(cargo("metadata", "--format-version", "1", "--filter-platform", TARGET))["packages"]:
         if crate["source"] and (crate["name"], crate["version"]) in used:

@@ -7,7 +7,6 @@
 //! | `program` | verifies an object's program and description against a signed state |
 //! | `operate` | the key that signs, and its calls through `smt-client` |
 //! | `call` | lists, reads and calls an object's methods |
-//! | `values` | arguments and answers between CBOR and JSON |
 //! | `template` | the SDK and the client libraries, as files to copy |
 //! | `new` | the folder of a new program |
 //! | `build`, `files` | compiles a program to a module; paths in written files |
@@ -44,7 +43,6 @@ mod replies;
 mod session;
 mod storage;
 mod template;
-mod values;
 
 pub use cli::ObjectCommand;
 pub use pool::create_pool;

@@ -56,11 +56,16 @@ impl<'a> View<'a> {
 
     /// All keys in key order.
     pub fn iter(&self) -> impl Iterator<Item = (&'a Key, Entry<'a>)> + use<'a> {
+        self.iter_from(Key::default())
+    }
+
+    /// The keys that are not less than `first`, in key order. Cost of finding the first: a walk down each partition before it.
+    pub fn iter_from(&self, first: Key) -> impl Iterator<Item = (&'a Key, Entry<'a>)> + use<'a> {
         let view = *self;
         let filled = self.top.parts.iter().enumerate().filter(|(_, root)| root.len > 0);
         filled.flat_map(move |(part, root)| {
             let partition = view.partition(part);
-            partition.leaves_below(root.at, partition.moments(view.epoch))
+            partition.leaves_from(first, root.at, partition.moments(view.epoch))
         })
     }
 

@@ -122,7 +122,8 @@ impl Victim {
 /// # Errors
 /// The endpoints are not those of one shard, or an attack cannot be prepared.
 pub fn run(options: &Options) -> Result<()> {
-    let Target { genesis, endpoints, .. } = Target::at(&options.endpoints, None)?;
+    let urls: Vec<String> = options.endpoints.iter().map(|rpc| format!("http://{rpc}")).collect();
+    let Target { genesis, endpoints, .. } = Target::at(&urls, None)?;
     let index = endpoints.first().context("no endpoints")?.shard;
     ensure!(endpoints.iter().all(|endpoint| endpoint.shard == index), "the endpoints belong to different shards");
     let shard = ShardAddress::all(genesis.level).find(|shard| shard.index() == index).context("no such shard")?;

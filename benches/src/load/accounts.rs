@@ -113,6 +113,16 @@ impl Accounts {
         self.addresses.get(index(account)).copied().unwrap_or_default()
     }
 
+    /// The addresses of all accounts.
+    pub fn addresses(&self) -> &[Address] {
+        &self.addresses
+    }
+
+    /// Their keys.
+    pub fn keys(&self) -> &[SecretKey] {
+        &self.keys
+    }
+
     /// The seq of its next payment.
     pub fn next_seq(&self, account: u32) -> u64 {
         self.next_seq.get(index(account)).copied().unwrap_or_default()

@@ -82,6 +82,11 @@ pub enum Load {
         /// Payments in flight.
         in_flight: u64,
     },
+    /// One call per shard, and the next ones when all are final. So the size of batches does not depend on how busy the machine is.
+    Batches {
+        /// Payments in a call.
+        size: u64,
+    },
 }
 
 /// One step of a run.
@@ -128,7 +133,6 @@ pub struct Engine<W> {
     calls: HashMap<u64, Vec<Key>>,
     next_call: u64,
     pulse: u64,
-    turn: usize,
     /// Gaps in subscriptions so far.
     pub gaps: Vec<String>,
 }
@@ -138,7 +142,7 @@ impl<W: Wire> Engine<W> {
     pub fn new(ledger: LoadLedger, wire: W, events: Receiver<Event>, stop: Arc<AtomicBool>) -> Engine<W> {
         let origin = Instant::now();
         let (calls, gaps) = (HashMap::new(), Vec::new());
-        Engine { ledger, wire, events, origin, stop, calls, next_call: 1, pulse: 0, turn: 0, gaps }
+        Engine { ledger, wire, events, origin, stop, calls, next_call: 1, pulse: 0, gaps }
     }
 
     /// Nanoseconds since the engine was made.
@@ -186,7 +190,7 @@ impl<W: Wire> Engine<W> {
                 break;
             }
             if now.saturating_sub(last_pulse) >= self.pulse {
-                source.issue(now, &mut self.ledger, self.turn, &mut figures);
+                source.issue(now, &mut self.ledger, &mut figures);
                 // What was due before the pulse before this one was not kept back by the pulse.
                 if self.send(pulse_before, &mut figures) {
                     (pulse_before, last_pulse) = (last_pulse, now);
@@ -259,7 +263,6 @@ impl<W: Wire> Engine<W> {
             }
             now = self.now();
         }
-        self.turn = self.turn.wrapping_add(1);
         is_all
     }
 
@@ -320,6 +323,8 @@ struct Source {
     start: u64,
     end: u64,
     shard: usize,
+    /// Chooses the gateway.
+    turn: usize,
     closed_due: u64,
 }
 
@@ -330,15 +335,16 @@ impl Source {
                 let shards = u32::try_from(shards).map_or(1.0, f64::from);
                 Schedule::new(start, end, rate * shards, poisson)
             }
-            Load::Closed { .. } => Schedule::new(start, end, 0.0, None),
+            Load::Closed { .. } | Load::Batches { .. } => Schedule::new(start, end, 0.0, None),
         };
-        Source { load, shards, schedule, start, end, shard: 0, closed_due: start }
+        Source { load, shards, schedule, start, end, shard: 0, turn: 0, closed_due: start }
     }
 
     fn next(&self) -> Option<u64> {
         match self.load {
             Load::Open { .. } => self.schedule.next(),
             Load::Closed { .. } => (self.closed_due < self.end).then_some(self.closed_due),
+            Load::Batches { .. } => None,
         }
     }
 
@@ -346,40 +352,36 @@ impl Source {
     fn is_done(&self) -> bool {
         match self.load {
             Load::Open { .. } => self.schedule.next().is_none(),
-            Load::Closed { .. } => true,
+            Load::Closed { .. } | Load::Batches { .. } => true,
         }
     }
 
     /// Makes due what is due at `now`: shards in turn, each at the gateway whose turn it is.
-    fn issue(&mut self, now: u64, ledger: &mut LoadLedger, turn: usize, figures: &mut Figures) {
-        let width = ledger.rules().gateways.len().max(1);
-        let queue = |shard: usize| shard.saturating_mul(width).saturating_add(turn.checked_rem(width).unwrap_or(0));
-        match self.load {
-            Load::Open { .. } => {
-                while let Some(intended) = self.schedule.take(now) {
-                    ledger.arrive(queue(self.shard), intended, figures);
-                    self.shard = self.shard.saturating_add(1).checked_rem(self.shards).unwrap_or(0);
-                }
-            }
-            Load::Closed { in_flight } => {
-                let shards = u64::try_from(self.shards).unwrap_or(1);
-                if now < self.start || now >= self.end {
-                    return;
-                }
-                let mut missing = in_flight.saturating_mul(shards).saturating_sub(ledger.open());
-                while missing > 0 {
-                    ledger.arrive(queue(self.shard), now, figures);
-                    self.shard = self.shard.saturating_add(1).checked_rem(self.shards).unwrap_or(0);
-                    missing = missing.saturating_sub(1);
-                }
-                // Looked at again when something comes back, or after this.
-                self.closed_due = now.saturating_add(500_000);
+    fn issue(&mut self, now: u64, ledger: &mut LoadLedger, figures: &mut Figures) {
+        let (width, shards) = (ledger.rules().gateways.len().max(1), u64::try_from(self.shards).unwrap_or(1));
+        let gateway = self.turn.checked_rem(width).unwrap_or(0);
+        let mut missing = match self.load {
+            _ if !(self.start..self.end).contains(&now) => 0,
+            Load::Closed { in_flight } => in_flight.saturating_mul(shards).saturating_sub(ledger.open()),
+            Load::Batches { size } if ledger.open() == 0 => size.saturating_mul(shards),
+            Load::Batches { .. } | Load::Open { .. } => 0,
+        };
+        // A closed loop is looked at again when something comes back, or after this.
+        self.closed_due = now.saturating_add(500_000);
+        while let Some(intended) = self.schedule.take(now).or((missing > 0).then_some(now)) {
+            missing = missing.saturating_sub(1);
+            ledger.arrive(self.shard.saturating_mul(width).saturating_add(gateway), intended, figures);
+            self.shard = self.shard.saturating_add(1).checked_rem(self.shards).unwrap_or(0);
+            // The next gateway's turn comes once every shard has had something, so that all accounts pay equally often.
+            if self.shard == 0 {
+                self.turn = gateway.saturating_add(1);
             }
         }
     }
 }
 
-fn nanos(duration: Duration) -> u64 {
+/// A duration in the unit of the engine's clock.
+pub fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
@@ -403,6 +405,21 @@ mod tests {
             true
         }
         fn mark(&mut self, _: Mark) {}
+    }
+
+    #[test]
+    fn a_batch_goes_to_one_gateway_of_each_shard_and_the_next_waits_for_it() {
+        let mut ledger = LoadLedger::new(accounts(1, 30, PLAN), 3, Rules::new(3, None, SECOND, 0));
+        let mut figures = Figures::new(0, (0, 10 * SECOND), 3);
+        let mut source = Source::new(Load::Batches { size: 4 }, 0, 10 * SECOND, 3);
+        let mut calls_at = |now| {
+            ledger.tick(now, &mut figures);
+            source.issue(now, &mut ledger, &mut figures);
+            (0..9).map(|queue| ledger.outgoing(queue, now, 0, &mut figures).len()).collect::<Vec<_>>()
+        };
+        assert_eq!(calls_at(0), [4, 0, 0, 4, 0, 0, 4, 0, 0]);
+        assert_eq!(calls_at(1), [0; 9]);
+        assert_eq!(calls_at(SECOND), [0, 4, 0, 0, 4, 0, 0, 4, 0]);
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Figures of a step: latencies, seconds, and the generator's delay.
 
+use anyhow::{Context, Result};
 use hdrhistogram::Histogram;
 
 use super::schedule::{SECOND, to_f64};
@@ -25,6 +26,25 @@ pub fn record(histogram: &mut Histogram<u32>, ns: u64) {
 /// A quantile in milliseconds; 0 for an empty histogram.
 pub fn quantile_ms(histogram: &Histogram<u32>, quantile: f64) -> f64 {
     to_f64(histogram.value_at_quantile(quantile)) / 1_000.0
+}
+
+/// A histogram as text: pairs of microseconds and count, such as `950:3 1200:1`.
+pub fn encode(histogram: &Histogram<u32>) -> String {
+    let pairs = histogram.iter_recorded().map(|at| format!("{}:{}", at.value_iterated_to(), at.count_at_value()));
+    pairs.collect::<Vec<_>>().join(" ")
+}
+
+/// Adds what [`encode`] has written.
+///
+/// # Errors
+/// The text is something else.
+pub fn add_encoded(histogram: &mut Histogram<u32>, text: &str) -> Result<()> {
+    for pair in text.split_whitespace() {
+        let pair = pair.split_once(':').and_then(|(us, count)| us.parse().ok().zip(count.parse().ok()));
+        let (us, count) = pair.context("a histogram is damaged")?;
+        histogram.saturating_record_n(us, count);
+    }
+    Ok(())
 }
 
 /// Latencies of one kind of payment by stage.
@@ -59,6 +79,19 @@ impl ByStage {
         }
     }
 
+    /// Each stage's histogram as text.
+    pub fn encode(&self) -> [String; 4] {
+        self.0.each_ref().map(encode)
+    }
+
+    /// Adds what [`ByStage::encode`] has written.
+    ///
+    /// # Errors
+    /// As [`add_encoded`].
+    pub fn add_encoded(&mut self, texts: &[String; 4]) -> Result<()> {
+        self.0.iter_mut().zip(texts).try_for_each(|(histogram, text)| add_encoded(histogram, text))
+    }
+
     /// As the report has it; a stage that no payment reached is absent.
     pub fn latencies(&self) -> Latencies {
         let of = |stage| percentiles(self.of(stage));
@@ -89,7 +122,8 @@ impl ByStage {
     }
 }
 
-fn percentiles(histogram: &Histogram<u32>) -> Option<Percentiles> {
+/// A histogram's percentiles, unless it is empty.
+pub fn percentiles(histogram: &Histogram<u32>) -> Option<Percentiles> {
     (!histogram.is_empty()).then(|| Percentiles {
         count: histogram.len(),
         mean: histogram.mean() / 1_000.0,
@@ -334,6 +368,9 @@ mod tests {
         let distributions = figures.all().distributions();
         assert_eq!(distributions.len(), 1);
         let points = &distributions[0].points;
+        let mut copy = ByStage::default();
+        copy.add_encoded(&figures.all().encode()).unwrap();
+        assert_eq!(copy.latencies(), figures.all().latencies());
         assert!(points.windows(2).all(|p| p[0].latency_ms <= p[1].latency_ms && p[0].share <= p[1].share));
     }
 }

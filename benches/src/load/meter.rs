@@ -2,6 +2,7 @@
 //!
 //! Each measurement has its own thread, since it takes milliseconds that the generator does not have.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Instant;
@@ -9,13 +10,13 @@ use std::time::Instant;
 use anyhow::Result;
 use serde::Deserialize;
 use serde_json::json;
+use smt_base::output::one_line;
 
 use super::engine::Mark;
 use super::schedule::to_f64;
-use super::sockets::Endpoint;
 use crate::measure::recorder::{Recorder, Snapshot, Usage, Watched};
-use crate::network::target::client;
-use crate::result::Second;
+use crate::network::target::Endpoint;
+use crate::result::{BusyThread, Second};
 
 /// A replica's counters, those that the report uses.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -33,6 +34,8 @@ pub struct Counters {
 pub struct Meter {
     recorder: Arc<Recorder>,
     endpoints: Vec<Endpoint>,
+    /// Whether the replicas' processes can be read. Otherwise their metrics stand in.
+    has_replicas: bool,
     begin: Option<JoinHandle<Moment>>,
     end: Option<JoinHandle<Moment>>,
 }
@@ -41,7 +44,12 @@ pub struct Meter {
 struct Moment {
     snapshot: Snapshot,
     counters: Vec<Counters>,
+    /// For each endpoint, if its metrics were requested and could be read.
+    threads: Vec<Option<Threads>>,
 }
+
+/// CPU seconds of a node's threads by their labels, and when they were read.
+type Threads = (BTreeMap<String, f64>, Instant);
 
 /// What a window used.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -50,6 +58,10 @@ pub struct Used {
     pub usage: Usage,
     /// Whether replicas were among the processes.
     pub has_replicas: bool,
+    /// Share of a core that the generator's busiest thread used. [`Usage::busiest`] has only the replicas'.
+    pub generator_thread: Option<f64>,
+    /// How many replicas the following sums cover.
+    pub replicas_read: u32,
     /// Synced commits of all replicas, as their stores count them.
     pub syncs: Option<u64>,
     /// Bytes that all replicas wrote.
@@ -70,16 +82,18 @@ impl Meter {
             replicas.iter().map(|(name, pid)| Watched { name: name.clone(), pid: *pid, replica: true }).collect();
         watched.push(Watched { name: GENERATOR.into(), pid: std::process::id(), replica: false });
         let recorder = Arc::new(Recorder::start(watched)?);
-        Ok(Meter { recorder, endpoints, begin: None, end: None })
+        Ok(Meter { recorder, endpoints, has_replicas: !replicas.is_empty(), begin: None, end: None })
     }
 
     /// Takes a mark, without waiting for it.
     pub fn mark(&mut self, mark: Mark) {
-        let (recorder, endpoints) = (Arc::clone(&self.recorder), self.endpoints.clone());
+        let (recorder, endpoints, has_replicas) =
+            (Arc::clone(&self.recorder), self.endpoints.clone(), self.has_replicas);
         let taking = std::thread::spawn(move || {
             let snapshot = recorder.snapshot();
             let counters = endpoints.iter().filter_map(counters).collect();
-            Moment { snapshot, counters }
+            let threads = endpoints.iter().filter(|_| !has_replicas).map(threads).collect();
+            Moment { snapshot, counters, threads }
         });
         match mark {
             Mark::Begin => self.begin = Some(taking),
@@ -91,8 +105,10 @@ impl Meter {
     pub fn used(&mut self) -> Option<Used> {
         let begin = self.begin.take()?.join().ok()?;
         let end = self.end.take()?.join().ok()?;
-        let usage = end.snapshot.usage_since(&begin.snapshot);
-        let has_replicas = usage.processes.iter().any(|process| process.name != GENERATOR);
+        let (mut usage, has_replicas) = (end.snapshot.usage_since(&begin.snapshot), self.has_replicas);
+        let generator_thread = usage.busiest.pop_if(|thread| thread.process == GENERATOR).map(|thread| thread.cores);
+        let remote = self.endpoints.iter().zip(begin.threads.iter().zip(&end.threads));
+        usage.busiest.extend(remote.filter_map(|(endpoint, (a, b))| busiest(endpoint, a.as_ref()?, b.as_ref()?)));
         let whole = begin.counters.len() == end.counters.len() && end.counters.len() == self.endpoints.len();
         let difference = |of: fn(&Counters) -> Option<u64>| {
             let pairs = begin.counters.iter().zip(&end.counters);
@@ -104,6 +120,8 @@ impl Meter {
             bytes_written: usage.replica_bytes_written.filter(|_| has_replicas).or(written),
             usage,
             has_replicas,
+            generator_thread,
+            replicas_read: u32::try_from(self.endpoints.len()).unwrap_or(u32::MAX),
             syncs: difference(|c| c.synced_commits.parse().ok()),
             conflicts: end.counters.iter().filter_map(|c| c.contested_slots.parse().ok()).max(),
             holds: difference(|c| c.held_batches.as_ref()?.parse().ok()),
@@ -129,16 +147,28 @@ impl Used {
     pub fn generator_cpu_us(&self, payments: u64) -> Option<f64> {
         (payments > 0).then(|| self.usage.other_cpu_s * 1e6 / to_f64(payments))
     }
-
-    /// Share of a core that the generator's busiest thread used.
-    pub fn busiest_thread(&self, window_s: f64) -> Option<f64> {
-        let generator = self.usage.processes.iter().find(|process| process.name == GENERATOR)?;
-        let busiest = generator.threads.iter().map(|thread| thread.cpu_s).fold(0.0, f64::max);
-        (window_s > 0.0).then(|| busiest / window_s)
-    }
 }
 
 fn counters(endpoint: &Endpoint) -> Option<Counters> {
-    let reply = client(endpoint.rpc).call_value("smt_getCounters", json!({})).ok()?;
+    let reply = endpoint.client.call_value("smt_getCounters", json!({})).ok()?;
     serde_json::from_value(reply).ok()
+}
+
+fn threads(endpoint: &Endpoint) -> Option<Threads> {
+    let series = |line: &str| {
+        let (labels, seconds) = line.strip_prefix("smt_thread_cpu_seconds_total{")?.split_once("} ")?;
+        Some((labels.to_owned(), seconds.parse().ok().filter(|seconds: &f64| seconds.is_finite())?))
+    };
+    Some((endpoint.client.metrics()?.lines().filter_map(series).collect(), Instant::now()))
+}
+
+fn busiest(endpoint: &Endpoint, (before, began): &Threads, (after, ended): &Threads) -> Option<BusyThread> {
+    let used = after.iter().filter_map(|(labels, seconds)| Some((labels, seconds - before.get(labels)?)));
+    let (labels, seconds) = used.max_by(|a, b| a.1.total_cmp(&b.1))?;
+    Some(BusyThread {
+        process: format!("replica {}-{}", endpoint.shard, endpoint.replica),
+        // The labels' values are between quotes.
+        thread: one_line(&labels.split('"').skip(1).step_by(2).collect::<Vec<_>>().join(" ")),
+        cores: seconds / ended.checked_duration_since(*began).filter(|wall| !wall.is_zero())?.as_secs_f64(),
+    })
 }

@@ -1,7 +1,6 @@
 //! The command line of `smt-bench tps`.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -10,27 +9,40 @@ use clap::{Args, ValueEnum};
 use serde::Serialize;
 use smt_genesis::Shape;
 
+use super::parts::Part;
+use super::schedule::{to_f64, to_u64};
+use crate::network::access::Access;
 use crate::network::namespaces::Links;
 use crate::network::processes::Layout;
+use crate::report::require::Requirement;
 
 /// Certified, read-back payments a second and their latencies, through JSON-RPC.
 ///
-/// Starts a network, by default one process per replica on loopback (or uses --endpoints), pays from funded accounts, counts what another replica
-/// than the gateway reports, checks money, roots, receipts and balances at the end, and stops the network.
+/// Starts a network, by default one process per replica on loopback, or uses a running one (--network, --endpoints). Pays from funded accounts,
+/// counts what another replica than the gateway reports, and checks money, roots, receipts and balances at the end.
 ///
-/// What is offered: --rate (open loop, latency from the intended time), --closed, --sweep or --find-max.
+/// --capacity finds what a shard can carry. --rate, --closed, --sweep and --find-max offer a load of your choice.
+///
+/// Exit code 1 if the run was cut short or a check failed, and 99 if a threshold of --require was missed.
 #[derive(Clone, Debug, Args, Serialize)]
 pub struct Options {
+    /// Measure --costs, then --find-max, and last the highest sustained rate in a closed loop.
+    #[arg(long, conflicts_with_all = ["rate", "sweep", "find_max", "overload", "flood", "prove", "soak", "call"])]
+    pub capacity: bool,
+    /// Keep one batch in flight, to measure the CPU time of a batch, that of a payment in full batches, and the busiest thread.
+    #[arg(long, conflicts_with_all = ["capacity", "rate", "closed", "sweep", "find_max", "overload", "flood", "prove", "soak", "call"])]
+    pub costs: bool,
     /// Open loop: payments a second and shard, on a schedule that does not wait for the network [default: 1000]
     #[arg(long, value_name = "R", conflicts_with_all = ["closed", "sweep"])]
     pub rate: Option<f64>,
-    /// Closed loop: always so many payments in flight per shard. Its latencies hide what waits outside.
+    /// Closed loop: always so many payments in flight per shard. Its latencies hide what waits outside [default with --capacity: 4000]
     #[arg(long, value_name = "N", conflicts_with = "find_max")]
     pub closed: Option<u64>,
     /// Open loop at several rates, one after another: the load–latency curve.
     #[arg(long, value_name = "R,R,…", value_delimiter = ',', conflicts_with_all = ["closed", "find_max"])]
     pub sweep: Vec<f64>,
     /// Find the highest rate with certified p99 under --p99-bound and no growing backlog, then measure there. Starts from --rate.
+    /// That rate is below the capacity, often by far.
     #[arg(long)]
     pub find_max: bool,
     /// Bound on the 99th percentile of `certified` for --find-max, milliseconds.
@@ -40,12 +52,12 @@ pub struct Options {
     #[arg(long, value_name = "FACTOR")]
     pub overload: Option<f64>,
     /// After the measurement again at its rate, while a hostile peer sends the replicas so many frames a second.
-    #[arg(long, value_name = "N", conflicts_with_all = ["closed", "endpoints"])]
+    #[arg(long, value_name = "N", conflicts_with_all = ["closed", "running"])]
     pub flood: Option<f64>,
     /// After the measurement again at its rate, beside a prover with the compiled circuits in DIR. For shapes that have a circuit, as --shards 3.
     #[arg(long, value_name = "DIR", conflicts_with = "closed")]
     pub prove: Option<PathBuf>,
-    /// A long run: at 70 % of the maximum with --find-max, at --rate without; ten minutes unless --duration says otherwise.
+    /// A long run: at 70 % of what --find-max finds, at --rate without; ten minutes unless --duration says otherwise.
     #[arg(long)]
     pub soak: bool,
     /// Measured seconds [default: 30; 10 with --short; 600 with --soak]
@@ -89,6 +101,12 @@ pub struct Options {
     /// Exponential gaps between payments instead of even ones.
     #[arg(long)]
     pub poisson: bool,
+    /// Beside the payments, call this method of an object. Arguments are written as for `smt-node object call`.
+    #[arg(long, num_args = 2.., value_names = ["OBJECT", "METHOD"], allow_negative_numbers = true, requires = "running")]
+    pub call: Vec<String>,
+    /// Calls a second.
+    #[arg(long, value_name = "R", default_value_t = 100.0, requires = "call")]
+    pub call_rate: f64,
     /// Sign while the clock runs, instead of before.
     #[arg(long)]
     pub live_signed: bool,
@@ -96,7 +114,7 @@ pub struct Options {
     #[arg(long, value_name = "N", default_value_t = 8_000_000)]
     pub pre_signed_max: u64,
 
-    /// Give every payment to this replica of its shard, instead of all in turn.
+    /// Give every payment to this one of its shard's endpoints, counted from 0 in the order of the replicas, instead of all in turn.
     #[arg(long, value_name = "I")]
     pub gateway: Option<u8>,
     /// Read each payment back from all replicas but its gateway; the first report counts. For runs in which replicas restart.
@@ -118,7 +136,7 @@ pub struct Options {
 
     /// Where replicas run: each in a process of its own on loopback, all in one process (smt-node dev), or each in a network namespace of
     /// its own with delay and loss between them (needs root)
-    #[arg(long, value_enum, default_value_t, conflicts_with = "endpoints")]
+    #[arg(long, value_enum, default_value_t, conflicts_with = "running")]
     pub layout: ReplicaLayout,
     /// Delay between namespaces, one way, milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 20.0)]
@@ -134,27 +152,52 @@ pub struct Options {
     #[arg(long, value_name = "FILE", env = "BENCH_SHAPER", default_value = "benches/shaper")]
     pub shaper: PathBuf,
     /// Give the network the limits and prices of a public one.
-    #[arg(long, conflicts_with = "endpoints")]
+    #[arg(long, conflicts_with = "running")]
     pub public_limits: bool,
-    /// Use the network with these JSON-RPC endpoints instead of starting one: all replicas of it.
-    #[arg(long, value_name = "HOST:PORT,…", value_delimiter = ',')]
-    pub endpoints: Vec<SocketAddr>,
-    /// Genesis file of that network [default: asked from the first endpoint]
-    #[arg(long, value_name = "FILE", requires = "endpoints")]
-    pub genesis: Option<PathBuf>,
-    /// The `smt-node` program [default: beside this one]
+    /// The `smt-node` program to measure [default: beside this one]
     #[arg(long, value_name = "FILE")]
     pub node: Option<PathBuf>,
     /// Keep the network's files in a new directory in this one [default: a temporary directory, deleted at the end]
     #[arg(long, value_name = "DIR")]
     pub state: Option<PathBuf>,
 
-    /// Write what was found to this file.
+    /// The running network and its key.
+    #[serde(flatten)]
+    #[command(flatten)]
+    pub access: Access,
+    /// With a key: fund the accounts for so many payments per shard [default: what --rate or --sweep offers; otherwise 1000000]
+    #[arg(long, value_name = "N")]
+    pub budget: Option<u64>,
+    /// Spend money on a network of value.
+    #[serde(skip)]
+    #[arg(long)]
+    pub yes: bool,
+    /// Be generator I of N. Give all the same flags: each takes its share of the accounts and the load, and they start together.
+    /// `smt-bench merge` joins their --json files.
+    #[serde(skip)]
+    #[arg(long, value_name = "I/N", requires = "running")]
+    #[arg(conflicts_with_all = ["capacity", "costs", "sweep", "find_max", "overload", "prove"])]
+    pub part: Option<Part>,
+
+    /// What becomes of the outcome.
+    #[serde(skip)]
+    #[command(flatten)]
+    pub output: Output,
+}
+
+/// What becomes of an outcome.
+#[derive(Clone, Debug, Args)]
+pub struct Output {
+    /// Write what was found to this file. With `-`, it is one line of standard output, and the report goes to standard error.
     #[arg(long, value_name = "FILE")]
     pub json: Option<PathBuf>,
     /// Write a report with plots to this file.
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
+    /// Exit with code 99 unless these thresholds hold, such as 'rate>=5000,p99<=200'. Figures: rate (per shard), p50 and p99 (ms to
+    /// certified), failed (payments and calls), call_rate, call_p99.
+    #[arg(long, value_name = "THRESHOLD,…", value_delimiter = ',')]
+    pub require: Vec<Requirement>,
 }
 
 /// Where replicas run.
@@ -171,38 +214,37 @@ pub enum ReplicaLayout {
 }
 
 impl Options {
+    /// Most accounts per shard.
+    pub const ACCOUNTS_MAX: u32 = 1_000_000;
+
     /// Refuses what makes no sense.
     ///
     /// # Errors
     /// What is wrong.
     pub fn check(&self) -> Result<()> {
-        for (name, share) in [("--cross-share", self.cross_share), ("--hot-share", self.hot_share)] {
-            ensure!((0.0..=1.0).contains(&share), "{name} {share} is not between 0 and 1");
+        let rates = [self.sweep.as_slice(), &[self.rate(), self.call_rate], self.flood.as_slice()].concat();
+        for (flags, values, least, most) in [
+            ("--rate, --sweep, --call-rate and --flood", rates.as_slice(), 0.001, 1e7),
+            ("--closed", self.closed.map(to_f64).as_slice(), 1.0, 1e6),
+            ("--cross-share and --hot-share", &[self.cross_share, self.hot_share], 0.0, 1.0),
+            ("--delay-ms and --jitter-ms", &[self.delay_ms, self.jitter_ms], 0.0, 60_000.0),
+            ("--loss", &[self.loss], 0.0, 0.99),
+            ("--duration and --give-up", &[self.duration().as_secs_f64(), self.give_up], 0.001, 86_400.0),
+            ("--warm-up", self.warm_up.as_slice(), 0.0, 86_400.0),
+            ("--pulse-ms", self.pulse_ms.as_slice(), 0.0, 1_000.0),
+            ("--overload", self.overload.as_slice(), 1.0, 100.0),
+        ] {
+            ensure!(values.iter().all(|value| (least..=most).contains(value)), "{flags} must be {least} to {most}");
         }
         ensure!(
-            self.cross_share <= 0.0 || !self.endpoints.is_empty() || self.shards > 1,
+            self.cross_share <= 0.0 || self.access.is_running() || self.shards > 1,
             "--cross-share needs --shards 3"
         );
         ensure!(
-            [self.delay_ms, self.jitter_ms].iter().all(|ms| (0.0..=60_000.0).contains(ms))
-                && (0.0..1.0).contains(&self.loss),
-            "--delay-ms and --jitter-ms are 0 to 60000, --loss is 0 to below 1"
+            self.own_accounts() >= 2 && self.accounts() <= Options::ACCOUNTS_MAX,
+            "--accounts: at least 2 for each generator, and at most 1000000"
         );
-        let rates = self.rate.into_iter().chain(self.sweep.iter().copied());
-        for rate in rates {
-            ensure!(rate.is_finite() && rate > 0.0 && rate <= 10_000_000.0, "a rate of {rate}/s cannot be offered");
-        }
-        let times = [self.duration(), self.warm_up(), Duration::try_from_secs_f64(self.give_up)?];
-        ensure!(
-            !self.duration().is_zero() && times.iter().all(|t| t.as_secs() < 86_400),
-            "times are in seconds, below a day"
-        );
-        ensure!(self.accounts() >= 2 && self.accounts() <= 1_000_000, "--accounts: 2 to 1000000");
-        ensure!(
-            self.flood.is_none_or(|rate| rate.is_finite() && rate > 0.0 && self.layout == ReplicaLayout::Processes),
-            "--flood is a rate above 0, and for replicas on loopback in processes of their own"
-        );
-        ensure!(self.overload.is_none_or(|factor| (1.0..=100.0).contains(&factor)), "--overload: 1 to 100");
+        ensure!(self.flood.is_none() || self.layout == ReplicaLayout::Processes, "--flood needs --layout processes");
         Ok(())
     }
 
@@ -261,6 +303,26 @@ impl Options {
         self.accounts.unwrap_or(if self.short { 20_000 } else { 50_000 })
     }
 
+    /// Those of this generator.
+    pub fn own_accounts(&self) -> u32 {
+        self.accounts().checked_div(self.part().of).unwrap_or(0)
+    }
+
+    /// Which generator this is.
+    pub fn part(&self) -> Part {
+        self.part.unwrap_or(Part { number: 1, of: 1 })
+    }
+
+    /// Payments per shard that the accounts of all generators are funded for.
+    pub fn budget(&self) -> u64 {
+        let is_known = !(self.capacity || self.costs || self.find_max) && self.closed.is_none();
+        let highest = self.sweep.iter().copied().fold(self.rate(), f64::max);
+        let main = highest * self.warm_up().saturating_add(self.duration()).as_secs_f64();
+        let sweep = self.sweep.iter().sum::<f64>() * self.warm_up().saturating_add(self.step()).as_secs_f64();
+        let is_all = is_known && self.overload.is_none() && self.prove.is_none();
+        self.budget.unwrap_or(if is_all { to_u64(main + sweep) } else { 1_000_000 })
+    }
+
     /// Every n-th receipt.
     pub fn every_receipt(&self) -> u64 {
         self.every_receipt.unwrap_or(if self.short { 100 } else { 1_000 })
@@ -300,6 +362,7 @@ impl Options {
                 all.insert(name, text);
             }
         }
+        all.extend(self.part.map(|Part { number, of }| ("part".into(), format!("{number}/{of}"))));
         all.insert("duration".into(), self.duration().as_secs_f64().to_string());
         all.insert("warm_up".into(), self.warm_up().as_secs_f64().to_string());
         all.insert("accounts".into(), self.accounts().to_string());
@@ -340,6 +403,9 @@ mod tests {
         assert_eq!(parse("--soak --duration 20").unwrap().duration().as_secs(), 20);
         assert_eq!(parse("--sweep 100,200").unwrap().sweep, [100.0, 200.0]);
         assert!(parse("--short").unwrap().pulse(Some(100.0)).is_zero());
+        let remote = parse("--network aurora --endpoints a.example:1,https://b.example --rate 10 --part 2/4").unwrap();
+        assert_eq!(remote.access.endpoints, ["http://a.example:1", "https://b.example"]);
+        assert_eq!((remote.budget(), remote.own_accounts(), remote.part().account(2)), (350, 12_500, 9));
         let parameters = parse("--short --rate 5").unwrap().parameters();
         assert_eq!((parameters["duration"].as_str(), parameters["rate"].as_str()), ("10", "5.0"));
     }
@@ -349,6 +415,9 @@ mod tests {
         for line in [
             "--rate 0",
             "--rate nan",
+            "--closed 0",
+            "--pulse-ms 100000 --duration 1",
+            "--give-up 0",
             "--cross-share 0.5",
             "--cross-share 2 --shards 3",
             "--rate 5 --closed 5",
@@ -361,6 +430,17 @@ mod tests {
             "--layout namespaces --loss 1",
             "--layout namespaces --delay-ms -1",
             "--closed 5 --find-max",
+            "--capacity --rate 5",
+            "--part 1/2",
+            "--key-file key",
+            "--network aurora --layout one-process",
+            "--network aurora --part 0/2",
+            "--network aurora --part 3/2",
+            "--network aurora --part 1/2 --find-max",
+            "--network aurora --part 1/2 --accounts 3",
+            "--network aurora --call object",
+            "--endpoints ftp://host",
+            "--require p99",
             "--flood 0",
             "--flood 5 --layout one-process",
         ] {

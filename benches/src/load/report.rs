@@ -1,15 +1,18 @@
 //! From what a run has measured to its [`Outcome`].
 
-use super::figures::quantile_ms;
+use std::time::UNIX_EPOCH;
+
+use super::engine::nanos;
+use super::figures::{Figures, encode, quantile_ms};
 use super::ledger::LoadLedger;
 use super::meter::Used;
 use super::options::Options;
 use super::schedule::to_f64;
 use super::session::Measured;
-use crate::measure::calibrate::against_limit;
+use crate::report::limit;
 use crate::result::{
-    Arrivals, BesideProver, Checks, FORMAT, Flood, Generator, Latencies, Machine, Mode, Outcome, Overload, Primitives,
-    Soak, SweepPoint,
+    Arrivals, BesideProver, Calibration, Checks, Costs, FORMAT, Flood, Generator, Latencies, Machine, Mode, Outcome,
+    Overload, PartRecord, Soak, SweepPoint,
 };
 
 /// What is collected on the way.
@@ -23,12 +26,16 @@ pub struct Report {
     pub machine: Machine,
     /// Kind of run.
     pub mode: Mode,
-    /// Replicas per shard.
-    pub replicas: u8,
+    /// See [`PartRecord::accounts`].
+    pub accounts: String,
+    /// What the machine's primitives cost, if the replicas run on it.
+    pub calibration: Option<Calibration>,
+    /// What --costs found.
+    pub costs: Option<Costs>,
     /// The rate of the measurement, open loop.
     pub rate: Option<f64>,
     /// What --find-max found.
-    pub maximum: Option<f64>,
+    pub rate_within_p99: Option<f64>,
     /// The measurement.
     pub measured: Option<Measured>,
     /// Points of the load–latency curve.
@@ -51,21 +58,17 @@ pub struct Report {
 
 impl Report {
     /// The outcome.
-    pub fn outcome(
-        self,
-        options: &Options,
-        ledger: &LoadLedger,
-        checks: Checks,
-        before: Primitives,
-        after: Option<Primitives>,
-    ) -> Outcome {
+    pub fn outcome(self, options: &Options, ledger: &LoadLedger, checks: Checks) -> Outcome {
         let not_shown = self.not_shown(options);
         let mut outcome = Outcome {
             format: FORMAT,
             complete: self.stopped.is_none(),
             stopped: self.stopped,
             mode: self.mode,
-            arrivals: if options.closed.is_some() { Arrivals::ClosedLoop } else { Arrivals::OpenLoop },
+            arrivals: arrivals(options),
+            rate_within_p99: self.rate_within_p99,
+            costs: self.costs,
+            calibration: self.calibration,
             started_unix_s: self.started_unix_s,
             commit: self.commit,
             parameters: options.parameters(),
@@ -88,14 +91,24 @@ impl Report {
             }
         };
         set("rate_measured", self.rate.map(|rate| format!("{rate:.1}")));
-        set("maximum_found", self.maximum.map(|rate| format!("{rate:.1}")));
         set("packets", self.packets);
         set("subscription_gaps", (!self.gaps.is_empty()).then(|| self.gaps.join("; ")));
         if let Some(measured) = self.measured {
-            fill(&mut outcome, options, measured, self.replicas);
+            outcome.part = options.part.map(|part| PartRecord {
+                part,
+                accounts: self.accounts,
+                window_unix_ms: measured.began.duration_since(UNIX_EPOCH).map_or(0, |since| nanos(since) / 1_000_000),
+                same_shard: measured.figures.same.encode(),
+                cross_shard: measured.figures.cross.encode(),
+                calls: measured.calls.as_ref().map(|(_, latencies)| encode(latencies)).unwrap_or_default(),
+            });
+            fill(&mut outcome, options, measured);
+            outcome.limit = outcome.complete.then(|| limit::find(&outcome));
         }
-        let cpu = outcome.replica_cpu_us_per_payment;
-        outcome.calibration = Some(against_limit(before, after, u32::from(self.replicas), cpu));
+        if let Some((costs, calibration)) = outcome.costs.as_mut().zip(outcome.calibration.as_ref()) {
+            let checks_us = calibration.signature_us() * f64::from(options.replicas);
+            costs.payment_over_signature_checks = costs.payment_cpu_us.map(|us| us / checks_us);
+        }
         outcome
     }
 
@@ -112,74 +125,85 @@ impl Report {
                     .to_owned(),
             ),
         }
-        if self.replicas < 9 {
-            parts.push(format!("larger committees than {}", self.replicas));
+        if options.replicas < 9 {
+            parts.push(format!("larger committees than {}", options.replicas));
         }
-        if options.shards > 1 {
+        if options.shards > 1 && self.mode != Mode::Endpoints {
             parts.push("the throughput of a network whose shards have machines of their own: figures are per shard and are not added up".into());
         }
         if options.cross_share <= 0.0 {
             parts.push("payments between shards".into());
         }
-        if options.closed.is_some() {
+        if arrivals(options) != Arrivals::OpenLoop {
             parts.push("latency under a load that does not wait for the network (closed loop)".into());
         }
         parts.push("faulty replicas; wallets that send one payment a call (payments are grouped into calls of what is due); states of more accounts".into());
-        let mut text = parts.join("; ") + ".";
-        if let Some(first) = text.get_mut(..1) {
-            first.make_ascii_uppercase();
-        }
-        text
+        format!("This run does not show: {}.", parts.join("; "))
     }
 }
 
-fn fill(outcome: &mut Outcome, options: &Options, measured: Measured, replicas: u8) {
-    let all = measured.figures.all();
+fn arrivals(options: &Options) -> Arrivals {
+    match options {
+        Options { costs: true, .. } => Arrivals::FullBatches,
+        Options { capacity: true, .. } | Options { closed: Some(_), .. } => Arrivals::ClosedLoop,
+        _ => Arrivals::OpenLoop,
+    }
+}
+
+/// Sets the outcome's percentiles and distributions.
+pub fn enter_latencies(outcome: &mut Outcome, figures: &Figures) {
+    let (all, has_both) = (figures.all(), outcome.counts.cross_shard > 0);
+    let of = |latencies: Latencies| has_both.then_some(latencies);
+    outcome.latency_ms = all.latencies();
+    outcome.latency_same_shard_ms = of(figures.same.latencies());
+    outcome.latency_cross_shard_ms = of(figures.cross.latencies());
+    outcome.distributions = all.distributions();
+}
+
+fn fill(outcome: &mut Outcome, options: &Options, measured: Measured) {
     let window_s = measured.figures.window_s();
     let certified = measured.certified();
-    let shards = measured.figures.certified.len();
     outcome.window_s = window_s;
     outcome.certified_per_second = measured.certified_per_second();
     outcome.certified_per_second_by_shard =
         measured.figures.certified.iter().map(|count| to_f64(*count) / window_s).collect();
-    outcome.latency_ms = all.latencies();
+    enter_latencies(outcome, &measured.figures);
     outcome.pause_ms_max = Some(measured.figures.pause_ms_max());
-    let of = |latencies: Latencies| (options.cross_share > 0.0).then_some(latencies);
-    outcome.latency_same_shard_ms = of(measured.figures.same.latencies());
-    outcome.latency_cross_shard_ms = of(measured.figures.cross.latencies());
-    outcome.distributions = all.distributions();
     let (limited, reason) = measured.generator();
-    outcome.generator_limited = limited;
+    // With one batch in flight, a late generator changes no cost.
+    outcome.generator_limited = limited && !options.costs;
     outcome.generator_reason = reason;
     outcome.generator = Generator {
         lag_p50_ms: quantile_ms(&measured.figures.lag, 0.5),
         lag_p99_ms: quantile_ms(&measured.figures.lag, 0.99),
         lag_max_ms: quantile_ms(&measured.figures.lag, 1.0),
-        busiest_thread: measured.used.as_ref().and_then(|used| used.busiest_thread(window_s)),
+        busiest_thread: measured.used.as_ref().and_then(|used| used.generator_thread),
         socket_wait: measured.socket_wait,
         pre_signed: !options.live_signed && measured.figures.signed_live == 0,
-        placed: if options.endpoints.is_empty() { "same machine".into() } else { "as started".into() },
+        placed: if options.access.is_running() { "started apart from the network" } else { "same machine" }.into(),
     };
     outcome.seconds = measured.figures.seconds;
+    outcome.calls = measured.calls.map(|(calls, _)| calls);
     if let Some(used) = measured.used {
-        let all_replicas = f64::from(replicas) * to_f64(u64::try_from(shards).unwrap_or(1));
-        used_in(outcome, used, certified, all_replicas, to_f64(u64::try_from(shards).unwrap_or(1)));
+        used_in(outcome, used, certified, options);
     }
 }
 
-/// What was used, per payment. Each payment is written by the replicas of one shard, so a mean over all replicas is divided by the payments
-/// of one shard.
-fn used_in(outcome: &mut Outcome, used: Used, certified: u64, all_replicas: f64, shards: f64) {
+/// What was used, per payment.
+fn used_in(outcome: &mut Outcome, used: Used, certified: u64, options: &Options) {
     outcome.replica_cpu_us_per_payment = used.replica_cpu_us(certified);
     outcome.generator_cpu_us_per_payment = used.generator_cpu_us(certified);
-    let per_payment = |sum: u64| {
-        let payments = to_f64(certified) / shards;
-        (payments > 0.0).then(|| to_f64(sum) / all_replicas / payments)
-    };
+    // Each payment is written by the replicas of one shard. Their counters also cover the payments of other generators.
+    let is_all = certified > 0
+        && options.part().of == 1
+        && used.replicas_read == u32::from(options.shards).saturating_mul(options.replicas.into());
+    let per_payment = |sum: u64| is_all.then(|| to_f64(sum) / f64::from(options.replicas) / to_f64(certified));
     outcome.fsyncs_per_payment = used.syncs.and_then(per_payment);
     outcome.bytes_written_per_payment = used.bytes_written.and_then(per_payment);
     outcome.holds = used.holds;
     outcome.conflicts = used.conflicts;
+    outcome.machine_busy = Some(used.usage.machine_busy);
+    outcome.busiest_threads = used.usage.busiest;
     outcome.stages = used.usage.stages;
     outcome.processes = used.usage.processes;
 }

@@ -1,22 +1,25 @@
 //! Runs steps over one network: signing ahead, measurements, progress, and a check that the network still runs.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use anyhow::{Result, bail};
+use hdrhistogram::Histogram;
 
-use super::engine::{Engine, Load, Mark, Step, Watcher};
+use super::calls::Caller;
+use super::engine::{Engine, Load, Mark, Step, Watcher, nanos};
 use super::figures::{Figures, quantile_ms};
 use super::ledger::LoadLedger;
 use super::meter::{Meter, Used};
 use super::options::Options;
+use super::parts::Peers;
 use super::progress::Progress;
 use super::schedule::{to_f64, to_u64};
 use super::sockets::{Pressure, Sockets};
 use super::steps::{Observed, judge};
 use super::wire::Stage;
 use crate::network::processes::Processes;
-use crate::result::{Counts, Second, SweepPoint};
+use crate::result::{Calls, Counts, Second, SweepPoint};
 
 /// A generator later than this is the limit itself, milliseconds.
 const LAG_MS_MAX: f64 = 20.0;
@@ -34,6 +37,10 @@ pub struct Measured {
     pub counts: (Counts, Counts),
     /// Longest wait for a socket, as a share of the window.
     pub socket_wait: f64,
+    /// When the window began.
+    pub began: SystemTime,
+    /// The calls of an object beside the payments, and their latencies.
+    pub calls: Option<(Calls, Histogram<u32>)>,
 }
 
 impl Measured {
@@ -56,7 +63,7 @@ impl Measured {
     /// Whether the generator was the limit, and why, or how far it was from it.
     pub fn generator(&self) -> (bool, String) {
         let lag = quantile_ms(&self.figures.lag, 0.99);
-        let busy = self.used.as_ref().and_then(|used| used.busiest_thread(self.figures.window_s()));
+        let busy = self.used.as_ref().and_then(|used| used.generator_thread);
         let not_sent = refusals(&self.counts.1, "not_sent").saturating_sub(refusals(&self.counts.0, "not_sent"));
         let mut limits = Vec::new();
         if lag > LAG_MS_MAX {
@@ -92,13 +99,18 @@ fn refusals(counts: &Counts, kind: &str) -> u64 {
 }
 
 /// The steps of one run.
-#[derive(Debug)]
 pub struct Session<'a> {
+    /// The other generators, which have to be ready before a step begins.
+    pub peers: Option<Peers<'a>>,
+    /// Calls an object during each step.
+    pub caller: Option<Caller>,
     engine: Engine<Sockets>,
     pressure: Arc<Pressure>,
     eyes: Eyes<'a>,
     options: &'a Options,
     shards: f64,
+    /// The highest rate so far.
+    best: f64,
 }
 
 /// Observes a step.
@@ -135,7 +147,8 @@ impl<'a> Session<'a> {
     ) -> Session<'a> {
         let shards = engine.ledger.queues().map(|(shard, _)| shard).max().map_or(1.0, |last| f64::from(last) + 1.0);
         let pressure = engine.wire().pressure();
-        Session { engine, pressure, eyes: Eyes { meter, progress, processes, failure: None }, options, shards }
+        let eyes = Eyes { meter, progress, processes, failure: None };
+        Session { peers: None, caller: None, engine, pressure, eyes, options, shards, best: 0.0 }
     }
 
     /// Number of shards.
@@ -146,29 +159,44 @@ impl<'a> Session<'a> {
     /// Runs one step.
     ///
     /// # Errors
-    /// A replica that ended.
+    /// A replica has ended, or another generator has not come.
     pub fn run(&mut self, step: &Step, name: &str) -> Result<Measured> {
         let seconds = step.warm_up.saturating_add(step.duration).as_secs_f64();
-        let (total, rate) = match step.load {
-            Load::Open { rate, .. } => (to_u64(rate * self.shards * seconds), Some(rate * self.shards)),
-            // What a closed loop will reach is not known; a guess is enough, the rest is signed live.
-            Load::Closed { in_flight } => (to_u64(to_f64(in_flight) * self.shards * seconds * 20.0), None),
+        // What a closed loop will reach is not known. A guess is enough, because the rest is signed live.
+        let (guess, pulse) = match step.load {
+            Load::Open { rate, .. } => (rate, self.options.pulse(Some(rate * self.shards))),
+            Load::Closed { in_flight } => {
+                ((to_f64(in_flight) * 20.0).min(30_000.0).max(2.0 * self.best), self.options.pulse(None))
+            }
+            Load::Batches { size } => ((to_f64(size) * 500.0).min(30_000.0 / self.shards), Duration::ZERO),
         };
+        let total = to_u64(guess * self.shards * seconds);
         if !self.options.live_signed {
-            self.eyes.progress.begin(&format!("{name} (signing {total} payments first)"));
+            self.eyes.progress.begin(&format!("{name} (signing up to {total} payments first)"));
             self.engine.ledger.accounts_mut().sign_ahead(total, self.options.pre_signed_max);
+        }
+        if let Some(peers) = &self.peers {
+            peers.meet(self.engine.ledger.accounts_mut(), &mut self.eyes.progress)?;
         }
         self.eyes.progress.begin(name);
         let (waited, before) = (self.pressure.worst(), self.engine.ledger.counts());
-        let mut figures = self.engine.run(step, self.options.pulse(rate), &mut self.eyes);
+        let (mut figures, calls) = std::thread::scope(|scope| {
+            let calls = self.caller.as_ref().map(|caller| scope.spawn(|| caller.run(step)));
+            (self.engine.run(step, pulse, &mut self.eyes), calls.and_then(|calls| calls.join().ok()))
+        });
         if let Some(failure) = &self.eyes.failure {
             bail!("{failure}");
         }
         let used = self.eyes.meter.used();
-        self.eyes.meter.fill(&mut figures.seconds, self.engine.instant(figures.window.0));
+        let origin = self.engine.instant(figures.window.0);
+        let began = SystemTime::now().checked_sub(origin.elapsed()).unwrap_or(SystemTime::UNIX_EPOCH);
+        self.eyes.meter.fill(&mut figures.seconds, origin);
         let waited = self.pressure.worst().saturating_sub(waited).as_secs_f64();
         let socket_wait = waited / seconds.max(1e-9);
-        Ok(Measured { figures, used, counts: (before, self.engine.ledger.counts()), socket_wait })
+        let counts = (before, self.engine.ledger.counts());
+        let measured = Measured { figures, used, counts, socket_wait, began, calls };
+        self.best = self.best.max(measured.certified_per_second());
+        Ok(measured)
     }
 
     /// A step as a point of the load–latency curve.
@@ -192,10 +220,6 @@ impl<'a> Session<'a> {
             certified_per_second: observed.certified_per_second,
             p50_ms: quantile_ms(all.of(Stage::Certified), 0.5),
             p99_ms: observed.p99_ms,
-            replica_cpu_us_per_payment: measured
-                .used
-                .as_ref()
-                .and_then(|used| used.replica_cpu_us(measured.certified())),
             backlog_growth: growth.saturating_sub(i64::try_from(observed.backlog_middle).unwrap_or(0)),
             held,
             reason,
@@ -206,18 +230,17 @@ impl<'a> Session<'a> {
     /// Says how a step went.
     pub fn tell(&self, point: &SweepPoint) {
         let SweepPoint { rate, certified_per_second, p50_ms, p99_ms, reason, .. } = point;
-        let cpu = point.replica_cpu_us_per_payment.map_or(String::new(), |us| format!(", {us:.0} µs replica CPU each"));
         let verdict = if point.held { "held" } else { "missed" };
         let why = if reason.is_empty() { String::new() } else { format!(" ({reason})") };
         let limited = if point.generator_limited { "; the generator was the limit" } else { "" };
         self.eyes.progress.say(&format!(
-            "  {rate:.0}/s: certified {certified_per_second:.0}/s, p50 {p50_ms:.1} ms, p99 {p99_ms:.1} ms{cpu}: {verdict}{why}{limited}"
+            "  {rate:.0}/s: certified {certified_per_second:.0}/s, p50 {p50_ms:.1} ms, p99 {p99_ms:.1} ms: {verdict}{why}{limited}"
         ));
     }
 
     /// Sets how long payments are tried from now on.
     pub fn set_give_up(&mut self, give_up: Duration) {
-        self.engine.ledger.set_give_up(u64::try_from(give_up.as_nanos()).unwrap_or(u64::MAX));
+        self.engine.ledger.set_give_up(nanos(give_up));
     }
 
     /// Refusals so far, of all kinds.

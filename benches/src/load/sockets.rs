@@ -4,22 +4,31 @@
 //! bounded: [`Wire::send`] refuses a call if the gateway is too slow.
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, mpsc};
 use std::time::{Duration, Instant};
 
 use futures::stream::{SplitSink, SplitStream};
 use futures::{SinkExt, StreamExt};
+use rustls_platform_verifier::BuilderVerifierExt as _;
+use smt_api::error::ErrorKind;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc as queue;
 use tokio_tungstenite::tungstenite::Message;
-use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async_with_config};
+use tokio_tungstenite::tungstenite::http::Uri;
+use tokio_tungstenite::{WebSocketStream, client_async};
 
 use super::engine::{Event, Wire};
 use super::wire::{Notice, Stage, answer, notice, subscribe};
+use crate::network::target::Endpoint;
 
-type Socket = WebSocketStream<MaybeTlsStream<TcpStream>>;
+/// TCP, with or without TLS.
+trait Transport: AsyncRead + AsyncWrite + Send + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Transport for T {}
+
+type Socket = WebSocketStream<Box<dyn Transport>>;
 
 /// Calls waiting for one connection.
 const QUEUE: usize = 64;
@@ -29,17 +38,6 @@ const AGAIN: Duration = Duration::from_millis(200);
 const CONNECT: Duration = Duration::from_secs(5);
 /// A node pings every 20 s by default. After this silence a connection is dead, which TCP never tells a side that only reads.
 const SILENCE: Duration = Duration::from_secs(30);
-
-/// A replica's index and where it serves clients.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Endpoint {
-    /// Number of its shard.
-    pub shard: u32,
-    /// Its index.
-    pub replica: u8,
-    /// JSON-RPC.
-    pub rpc: SocketAddr,
-}
 
 /// How long connections waited until the node took their bytes.
 #[derive(Debug, Default)]
@@ -93,8 +91,8 @@ impl Sockets {
         let pressure = Arc::new(Pressure::default());
         for reader in readers {
             let (subscribed, done) = tokio::sync::oneshot::channel();
-            tokio::spawn(listen(*reader, events.clone(), subscribed));
-            let failed = |text: String| anyhow::anyhow!("subscribing to the stages at {}: {text}", reader.rpc);
+            tokio::spawn(listen(reader.clone(), events.clone(), subscribed));
+            let failed = |text: String| anyhow::anyhow!("subscribing to the stages at {}: {text}", reader.client.url());
             done.await.map_err(|error| failed(error.to_string()))?.map_err(failed)?;
         }
         let gateways = gateways
@@ -102,7 +100,12 @@ impl Sockets {
             .map(|endpoint| {
                 let open = |_| {
                     let (sender, receiver) = queue::channel(QUEUE);
-                    tokio::spawn(submit(endpoint.rpc, receiver, events.clone(), pressure.connection()));
+                    tokio::spawn(submit(
+                        endpoint.client.url().to_owned(),
+                        receiver,
+                        events.clone(),
+                        pressure.connection(),
+                    ));
                     sender
                 };
                 let connections = (0..connections.max(1)).map(open).collect();
@@ -139,25 +142,40 @@ impl Wire for Sockets {
     }
 }
 
-async fn connect(rpc: SocketAddr) -> Result<Socket, String> {
-    // Nagle's algorithm would hold small calls back for the delayed acknowledgement of the one before.
-    let connecting = connect_async_with_config(format!("ws://{rpc}/"), None, true);
-    match tokio::time::timeout(CONNECT, connecting).await {
-        Ok(Ok((socket, _))) => Ok(socket),
-        Ok(Err(error)) => Err(error.to_string()),
+async fn connect(url: &str) -> Result<Socket, String> {
+    match tokio::time::timeout(CONNECT, handshake(url)).await {
+        Ok(socket) => socket.map_err(|error| error.to_string()),
         Err(_) => Err(format!("no connection within {} s", CONNECT.as_secs())),
     }
 }
 
+/// Opens the WebSocket of the endpoint with this `http` or `https` URL.
+async fn handshake(url: &str) -> anyhow::Result<Socket> {
+    let url: Uri = url.replacen("http", "ws", 1).parse()?;
+    let (host, has_tls) = (url.host().unwrap_or_default().trim_matches(['[', ']']), url.scheme_str() == Some("wss"));
+    let tcp = TcpStream::connect((host, url.port_u16().unwrap_or(if has_tls { 443 } else { 80 }))).await?;
+    // Nagle's algorithm would hold small calls back for the delayed acknowledgement of the one before.
+    tcp.set_nodelay(true)?;
+    let transport: Box<dyn Transport> = if has_tls {
+        #[allow(deprecated, reason = "newer versions of rustls recommend aws-lc-rs, which takes much longer to build")]
+        let config = rustls::ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+        let config = config.with_safe_default_protocol_versions()?.with_platform_verifier()?.with_no_client_auth();
+        Box::new(tokio_rustls::TlsConnector::from(Arc::new(config)).connect(host.to_owned().try_into()?, tcp).await?)
+    } else {
+        Box::new(tcp)
+    };
+    Ok(client_async(url, transport).await?.0)
+}
+
 /// One connection to a gateway, made again for as long as there may be calls.
 async fn submit(
-    rpc: SocketAddr,
+    url: String,
     mut calls: queue::Receiver<(u64, String)>,
     events: mpsc::Sender<Event>,
     wait: Arc<AtomicU64>,
 ) {
     loop {
-        let Ok(socket) = connect(rpc).await else {
+        let Ok(socket) = connect(&url).await else {
             // Calls that were queued for it go back to the ledger.
             let mut lost = Vec::new();
             while let Ok((call, _)) = calls.try_recv() {
@@ -222,18 +240,23 @@ async fn listen(
     events: mpsc::Sender<Event>,
     subscribed: tokio::sync::oneshot::Sender<Result<(), String>>,
 ) {
-    let mut subscribed = Some(subscribed);
+    let (mut subscribed, began) = (Some(subscribed), Instant::now());
     loop {
-        let reason = match connect(endpoint.rpc).await {
-            Ok(socket) => hear(socket, endpoint, &events, &mut subscribed).await,
+        let reason = match connect(endpoint.client.url()).await {
+            Ok(socket) => hear(socket, &endpoint, &events, &mut subscribed).await,
             Err(reason) => reason,
         };
+        // Reading and funding the accounts may just have used up our rate.
+        if subscribed.is_some() && reason.contains(ErrorKind::RateLimited.word()) && began.elapsed() < SILENCE {
+            tokio::time::sleep(AGAIN).await;
+            continue;
+        }
         if let Some(subscribed) = subscribed.take() {
             // The run has not begun: no use in trying again.
             drop(subscribed.send(Err(reason)));
             return;
         }
-        let reason = format!("replica {} of shard {}: {reason}", endpoint.replica, endpoint.shard);
+        let reason = format!("{}: {reason}", endpoint.client.url());
         if events.send(Event::Gap { reason }).is_err() {
             return;
         }
@@ -244,14 +267,14 @@ async fn listen(
 /// One connection of a reader until it ends: answers why.
 async fn hear(
     mut socket: Socket,
-    endpoint: Endpoint,
+    endpoint: &Endpoint,
     events: &mpsc::Sender<Event>,
     subscribed: &mut Option<tokio::sync::oneshot::Sender<Result<(), String>>>,
 ) -> String {
     if let Err(error) = socket.send(Message::text(subscribe(&Stage::ALL, 1))).await {
         return error.to_string();
     }
-    let Endpoint { shard, replica: reader, .. } = endpoint;
+    let Endpoint { shard, replica: reader, .. } = *endpoint;
     loop {
         let Ok(next) = tokio::time::timeout(SILENCE, socket.next()).await else {
             return format!("the node was silent for {} s", SILENCE.as_secs());

@@ -1,4 +1,4 @@
-//! Runs of several steps: the search for the maximum, and what a long or an overloaded run says.
+//! Runs of several steps: the search for the highest rate within a bound on latency, and what a long or an overloaded run says.
 
 use anyhow::Result;
 

@@ -1,34 +1,39 @@
 //! The whole run: a network, its accounts, the steps asked for, the checks, and the [`Outcome`].
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use tokio::runtime::Runtime;
 
 use super::accounts::{Accounts, Plan};
-use super::engine::{Engine, Load, Step};
+use super::calls::Caller;
+use super::engine::{Engine, Load, Step, nanos};
 use super::ledger::LoadLedger;
 use super::meter::Meter;
 use super::options::Options;
+use super::parts::Peers;
 use super::pending::Rules;
 use super::progress::Progress;
 use super::report::Report;
 use super::schedule::to_f64;
 use super::session::{Measured, Session};
-use super::sockets::{Endpoint, Sockets};
-use super::{checks, steps};
+use super::sockets::Sockets;
+use super::{checks, funding, steps};
 use crate::interrupt::interrupted;
 use crate::measure::{calibrate, machine};
 use crate::network::hostile::HostilePeer;
 use crate::network::processes::{Processes, Spec, program};
 use crate::network::prover::Prover;
-use crate::network::target::{Initial, Target};
-use crate::result::{BesideProver, Flood, Mode, Outcome, Overload};
+use crate::network::target::{Endpoint, Held, Target};
+use crate::result::{BesideProver, Calibration, Costs, Flood, Mode, Outcome, Overload};
 
+/// Payments in a full batch.
+const FULL_BATCH: u32 = 1_000;
+/// Payments in flight per shard while `--capacity` measures the highest sustained rate.
+const IN_FLIGHT: u64 = 4_000;
 /// What a run at the maximum is compared with afterwards: the share of it that a soak and a recovery run at.
 const BELOW_MAXIMUM: f64 = 0.7;
 /// How long the network is overloaded, and with --short.
@@ -47,25 +52,57 @@ const FLOODED: Duration = Duration::from_secs(30);
 pub fn run(options: &Options) -> Result<Outcome> {
     options.check()?;
     let started_unix_s = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-    let mut progress = Progress::new();
+    let key = options.access.key()?;
     let stop = Arc::new(AtomicBool::new(false));
+    let mut progress = Progress::new(Arc::clone(&stop));
     let runtime = runtime(&stop)?;
 
     let folder = RunFolder::new(options)?;
-    progress.begin("calibrating the machine");
-    let before = calibrate::primitives(folder.dir())?;
+    // The generator's machine says nothing about a network that runs elsewhere.
+    let calibrate = |progress: &mut Progress| {
+        let measure = || {
+            progress.begin("calibrating the machine");
+            calibrate::primitives(folder.dir())
+        };
+        (!options.access.is_running()).then(measure).transpose()
+    };
+    let before = calibrate(&mut progress)?;
     let (mut processes, target) = network(options, &folder, &mut progress)?;
+    let (shards, replicas, epoch_ms) = (target.shards().try_into()?, target.replicas(), target.genesis.epoch_ms);
+    let options = &Options { shards, replicas, epoch_ms, ..options.clone() };
+    let rules = rules(options, &target)?;
     let mut report = Report { started_unix_s, commit: commit(), ..Report::default() };
     report.machine = machine::describe(folder.dir())?;
     report.mode = if processes.is_some() { options.layout()?.mode() } else { Mode::Endpoints };
-    report.replicas = target.replicas();
 
-    progress.begin(&format!("deriving {} accounts per shard", options.accounts()));
-    let (accounts, initial) = accounts(options, &target, processes.is_some())?;
-    let rules = Rules::new(target.replicas(), options.gateway, nanos(options.give_up()), options.every_receipt());
-    let rules = if options.all_readers { rules.with_all_readers(target.replicas()) } else { rules };
+    let (part, level) = (options.part(), target.genesis.level);
+    let keys = |index| match &key {
+        Some(key) => funding::load_accounts(key, level, index),
+        None => smt_genesis::load_accounts(options.seed, level, index),
+    };
+    let first_of = |offset| keys(offset).first().map(|key| key.public().address()).unwrap_or_default();
+    report.accounts = format!("{} in {}", first_of(0).to_bech32(target.hrp()), target.hash);
+    progress.begin(&format!("deriving {} accounts per shard", options.own_accounts()));
+    let Options { seed, cross_share, hot_share, hot_accounts, .. } = *options;
+    let plan = Plan { seed, cross_share, hot_share, hot_accounts };
+    let own_keys = |index| keys(part.account(index));
+    let mut accounts = Accounts::derive(target.genesis.network, level, options.own_accounts(), plan, own_keys);
+    let caller = Caller::new(options, &target, &accounts, Arc::clone(&stop)).context("--call")?;
+    let unused = Held { balance: options.balance, ..Held::default() };
+    let initial = match &key {
+        Some(key) => funding::fund(options, &target, key, &accounts, &mut progress)?,
+        None if processes.is_some() => vec![unused; accounts.addresses().len()],
+        None => target.accounts(accounts.addresses(), &mut progress)?,
+    };
+    ensure!(
+        !initial.contains(&Held::default()),
+        "this network has not funded {} accounts of seed {seed} in each shard. Name a key that funds them, with --from or --key-file",
+        options.accounts()
+    );
+    (0..).zip(&initial).for_each(|(account, held)| accounts.start_at(account, held.seq));
+
     let (events, received) = mpsc::channel();
-    let (gateways, readers) = roles(&target, &rules)?;
+    let (gateways, readers) = roles(&target, &rules);
     let sockets = runtime.block_on(Sockets::open(&gateways, &readers, options.connections, &events))?;
     drop(events);
     let ledger = LoadLedger::new(accounts, target.shards(), rules);
@@ -74,6 +111,10 @@ pub fn run(options: &Options) -> Result<Outcome> {
     let meter = Meter::start(&pids, target.endpoints.clone())?;
 
     let mut session = Session::new(engine, meter, progress, options, processes.as_mut());
+    let others = (1..=part.of).zip(0..).filter(|(number, _)| *number != part.number);
+    let others = others.map(|(number, offset)| (number, first_of(offset))).collect();
+    session.peers = (part.of > 1).then_some(Peers { target: &target, others });
+    session.caller = caller;
     let driven = drive(options, folder.dir(), &target, &mut session, &mut report);
     report.gaps = session.gaps();
     let stopped = match (driven, session.failure()) {
@@ -93,11 +134,10 @@ pub fn run(options: &Options) -> Result<Outcome> {
         progress.begin("stopping the network");
         report.packets = processes.stop();
     }
-    progress.begin("calibrating the machine again");
-    let after = if report.stopped.is_none() { Some(calibrate::primitives(folder.dir())?) } else { None };
-    progress.end();
+    let after = if report.stopped.is_none() { calibrate(&mut progress)? } else { None };
+    report.calibration = before.map(|before| Calibration { before, after });
     runtime.shutdown_timeout(Duration::from_millis(200));
-    Ok(report.outcome(options, &ledger, checks, before, after))
+    Ok(report.outcome(options, &ledger, checks))
 }
 
 /// The sockets' thread, and Ctrl-C or SIGTERM as an early end.
@@ -148,9 +188,8 @@ impl RunFolder {
 
 /// The network to load: started here, or the one that is there.
 fn network(options: &Options, folder: &RunFolder, progress: &mut Progress) -> Result<(Option<Processes>, Target)> {
-    if !options.endpoints.is_empty() {
-        let target = Target::at(&options.endpoints, options.genesis.as_deref())?;
-        return Ok((None, target));
+    if options.access.is_running() {
+        return Ok((None, options.access.target()?));
     }
     let spec = Spec {
         node: program(options.node.as_deref())?,
@@ -164,110 +203,113 @@ fn network(options: &Options, folder: &RunFolder, progress: &mut Progress) -> Re
     Ok((Some(processes), target))
 }
 
-fn accounts(options: &Options, target: &Target, own: bool) -> Result<(Accounts, Initial)> {
-    let plan = Plan {
-        seed: options.seed,
-        cross_share: options.cross_share,
-        hot_share: options.hot_share,
-        hot_accounts: options.hot_accounts,
-    };
-    let (seed, level) = (options.seed, target.genesis.level);
-    let keys = |i| smt_genesis::load_accounts(seed, level, i);
-    let mut accounts = Accounts::derive(target.genesis.network, level, options.accounts(), plan, keys);
-    let initial = if own {
-        Initial::Same(options.balance)
-    } else {
-        target.read_accounts(&mut accounts).context("reading the accounts")?
-    };
-    Ok((accounts, initial))
+/// The rules of the run. They number each shard's endpoints from 0, and use as many as every shard has.
+fn rules(options: &Options, target: &Target) -> Result<Rules> {
+    let listed = (0..target.shards()).map(|shard| (target.of_shard(shard).count(), shard));
+    let (width, shard) = listed.min().unwrap_or_default();
+    ensure!(
+        width >= 2,
+        "shard {shard} has {width} of its replicas among the endpoints, but one has to take a payment and another to report it. \
+         List at least two of each shard with --endpoints"
+    );
+    ensure!(options.cross_share <= 0.0 || target.shards() > 1, "--cross-share needs several shards");
+    let width = u8::try_from(width)?;
+    ensure!(options.gateway.is_none_or(|only| only < width), "--gateway must be below {width}");
+    let rules = Rules::new(width, options.gateway, nanos(options.give_up()), options.every_receipt());
+    // Each account pays through one gateway.
+    let least = u32::try_from(rules.gateways.len())?.saturating_mul(match options.capacity || options.costs {
+        true => FULL_BATCH,
+        false => options.part().of,
+    });
+    ensure!(options.accounts() >= least, "this run needs --accounts {least} or more");
+    Ok(if options.all_readers { rules.with_all_readers(width) } else { rules })
 }
 
-/// The endpoints that take payments and those that are listened to.
-fn roles(target: &Target, rules: &Rules) -> Result<(Vec<Endpoint>, Vec<Endpoint>)> {
-    let pick = |replicas: &[u8], role: &str| -> Result<Vec<Endpoint>> {
-        let mut all = Vec::new();
-        for shard in 0..target.shards() {
-            for replica in replicas {
-                let endpoint = target.endpoint(shard, *replica);
-                all.push(endpoint.with_context(|| {
-                    format!("replica {replica} of shard {shard} is the {role}, but has no endpoint")
-                })?);
-            }
-        }
-        Ok(all)
+/// The endpoints that take payments and those that are listened to, numbered as in the rules.
+fn roles(target: &Target, rules: &Rules) -> (Vec<Endpoint>, Vec<Endpoint>) {
+    let pick = |wanted: &[u8]| {
+        let numbered = (0..target.shards()).flat_map(|shard| target.of_shard(shard).zip(0..=u8::MAX));
+        let picked = numbered.filter(|(_, number)| wanted.contains(number));
+        picked.map(|(endpoint, replica)| Endpoint { replica, ..endpoint.clone() }).collect()
     };
-    Ok((pick(&rules.gateways, "gateway")?, pick(&rules.readers, "reader")?))
+    (pick(&rules.gateways), pick(&rules.readers))
 }
 
 /// The steps that were asked for.
 fn drive(options: &Options, dir: &Path, target: &Target, session: &mut Session<'_>, report: &mut Report) -> Result<()> {
     let (warm_up, duration) = (options.warm_up(), options.duration());
     let short_warm_up = warm_up.min(Duration::from_secs(2));
-    let mut rate = options.rate();
-    let open = |rate| Load::Open { rate, poisson: options.poisson.then_some(options.seed) };
-    let step =
-        |rate| Step { load: open(rate), warm_up: short_warm_up, duration: options.step(), settle: None, drain: true };
-    for point in &options.sweep {
-        let measured = session.run(&step(*point), &format!("sweep: {point:.0}/s"))?;
-        let point = session.point(*point, &measured);
+    let (mut rate, part) = (options.rate(), options.part());
+    let poisson = options.poisson.then_some(options.seed.wrapping_add(part.offset().into()));
+    let open = |rate| Load::Open { rate: rate / f64::from(part.of), poisson };
+    // A header commits to a payment an epoch after it at the latest, the payee's shard takes it two later.
+    let settle = target.epochs(4).saturating_add(Duration::from_secs(3));
+    let short = |load| Step { load, warm_up: short_warm_up, duration: options.step(), settle: None, drain: true };
+    let long = |load| Step { load, warm_up, duration, settle: Some(settle), drain: true };
+    let probe = |session: &mut Session<'_>, step: &Step, rate: f64, name: &str| {
+        let measured = session.run(step, &format!("{name}: {rate:.0}/s"))?;
+        ensure!(!session.stopped(), "interrupted");
+        let point = session.point(rate, &measured);
         session.tell(&point);
-        report.sweep.push(point);
+        Ok((point, measured))
+    };
+
+    if options.costs || options.capacity {
+        let lone = session.run(&short(Load::Batches { size: 1 }), "measuring batches of one payment")?;
+        let full = session.run(&long(Load::Batches { size: FULL_BATCH.into() }), "measuring full batches")?;
+        report.costs = costs(&lone, &full);
+        rate = (full.certified_per_second() / 2.0).round().max(100.0);
+        if options.costs {
+            report.measured = Some(full);
+            return Ok(());
+        }
     }
-    if options.find_max {
-        let within = if options.short { 1.2 } else { 1.06 };
-        let measure = |rate: f64| {
-            let measured = session.run(&step(rate), &format!("looking for the maximum: {rate:.0}/s"))?;
-            let point = session.point(rate, &measured);
-            session.tell(&point);
-            Ok(point)
-        };
+    for point in &options.sweep {
+        report.sweep.push(probe(session, &short(open(*point)), *point, "sweep")?.0);
+    }
+    // The run's own figures are those at the highest rate that was held.
+    rate = report.sweep.iter().filter(|point| point.held).map(|point| point.rate).reduce(f64::max).unwrap_or(rate);
+    let mut confirmed = None;
+    if options.find_max || options.capacity {
+        let (name, within) =
+            (format!("looking for a p99 of {} ms", options.p99_bound), if options.short { 1.2 } else { 1.06 });
+        let measure = |rate| Ok(probe(session, &short(open(rate)), rate, &name)?.0);
         let (found, points) = steps::find_max(rate, options.p99_bound, within, measure)?;
-        report.sweep = points;
-        rate = found.context("no rate was held: the network certifies nothing in time")?;
-        report.maximum = Some(rate);
-    }
-    if !options.sweep.is_empty() {
-        // The run's own figures are those at the highest rate that was held.
-        let held = report.sweep.iter().filter(|point| point.held).map(|point| point.rate);
-        rate =
-            held.fold(None, |best: Option<f64>, rate| Some(best.map_or(rate, |best| best.max(rate)))).unwrap_or(rate);
+        ensure!(found.is_some() || options.capacity, "no rate was held: the network certifies nothing in time");
+        (report.sweep, rate) = (points, found.unwrap_or(rate));
+        // A search by short steps is optimistic, so a long step has to confirm it.
+        let lower = std::iter::successors(found.filter(|_| !options.soak), |rate| Some(rate * 0.9));
+        for tried in lower.take(5) {
+            let (point, measured) = probe(session, &long(open(tried)), tried, "measuring")?;
+            (rate, confirmed) = (tried, Some(measured));
+            if point.held {
+                report.rate_within_p99 = Some(rate);
+                break;
+            }
+            report.sweep.push(point);
+        }
     }
     if options.soak && options.find_max {
         rate *= BELOW_MAXIMUM;
     }
-    let load = |rate| options.closed.map_or(open(rate), |in_flight| Load::Closed { in_flight });
-    // A header commits to a payment an epoch after it at the latest, the payee's shard takes it two later.
-    let settle =
-        Duration::from_millis(u64::from(options.epoch_ms).saturating_mul(4)).saturating_add(Duration::from_secs(3));
-    let main = Step { load: load(rate), warm_up, duration, settle: Some(settle), drain: true };
-    let mut measured = session.run(&main, "measuring")?;
-    if let Some(maximum) = report.maximum.filter(|_| !options.soak) {
-        // A search by short steps is optimistic: what a long step does not hold is not the maximum.
-        for _ in 0..3 {
-            let point = session.point(rate, &measured);
-            session.tell(&point);
-            if point.held || session.stopped() {
-                break;
-            }
-            report.sweep.push(point);
-            rate *= 0.94;
-            report.maximum = Some(rate.min(maximum));
-            let again = Step { load: load(rate), ..main };
-            measured = session.run(&again, &format!("measuring at {rate:.0}/s"))?;
-        }
-    }
+    let closed = options.closed.or(options.capacity.then_some(IN_FLIGHT));
+    let load = closed.map_or(open(rate), |all| Load::Closed { in_flight: all.div_ceil(part.of.into()) });
+    let measured = match confirmed.filter(|_| closed.is_none()) {
+        Some(measured) => measured,
+        None => session.run(&long(load), "measuring")?,
+    };
     if options.soak {
         report.soak = steps::soak(&measured.figures.seconds);
     }
-    report.rate = options.closed.is_none().then_some(rate);
-    let again = Step { load: load(rate), warm_up: short_warm_up, duration, settle: None, drain: true };
+    report.rate = closed.is_none().then_some(rate);
+    let again = Step { duration, ..short(load) };
     if let Some(frames) = options.flood {
         let step = Step { duration: duration.min(FLOODED), ..again };
         report.flood = Some(flood(dir, session, &step, measured.certified_per_second(), frames)?);
     }
     if let Some(circuits) = &options.prove {
-        let node = target.endpoints.first().context("no replica to ask")?;
-        let prover = Prover::start(&program(options.node.as_deref())?, node, circuits, dir)?;
+        let url = target.first(0)?.client.url();
+        let prover = Prover::start(&program(options.node.as_deref())?, url, circuits, dir)?;
         report.prover = Some(prove(prover, session, &again, &measured)?);
     }
     report.measured = Some(measured);
@@ -275,6 +317,21 @@ fn drive(options: &Options, dir: &Path, target: &Target, session: &mut Session<'
         report.overload = Some(overload(options, session, report, rate, factor)?);
     }
     Ok(())
+}
+
+/// What batches of one payment and full ones have cost. The multiple of signature checks is added once the machine is calibrated again.
+fn costs(lone: &Measured, full: &Measured) -> Option<Costs> {
+    let cpu_us = |step: &Measured| step.used.as_ref()?.replica_cpu_us(step.certified());
+    let usage = &full.used.as_ref().filter(|_| full.certified() > 0)?.usage;
+    let busiest = usage.busiest.iter().max_by(|a, b| a.cores.total_cmp(&b.cores));
+    Some(Costs {
+        batch_cpu_us: cpu_us(lone).zip(cpu_us(full)).map(|(lone, payment)| lone - payment),
+        payment_cpu_us: cpu_us(full),
+        payment_over_signature_checks: None,
+        busiest_thread: busiest.map(|busiest| format!("`{}` of {}", busiest.thread, busiest.process)),
+        busiest_thread_us: busiest.map(|busiest| busiest.cores * 1e6 / full.certified_per_second()),
+        stages: usage.stages.clone(),
+    })
 }
 
 /// Runs `step` beside a hostile peer.
@@ -337,25 +394,9 @@ fn overload(
     })
 }
 
-/// The checkout's commit, `+dirty` if files differ from it.
+/// The commit that `scripts/bench` has built, or else this program's version.
 fn commit() -> String {
-    // The script knows it, from whatever directory it was called. No `SMT_` name: replicas refuse those they do not know.
-    if let Ok(named) = std::env::var("BENCH_COMMIT")
-        && !named.is_empty()
-    {
-        return named;
-    }
-    let git = |words: &[&str]| {
-        let output = Command::new("git").args(words).output().ok().filter(|output| output.status.success())?;
-        String::from_utf8(output.stdout).ok().map(|text| text.trim().to_owned())
-    };
-    match git(&["rev-parse", "HEAD"]) {
-        None => "unknown".into(),
-        Some(commit) if git(&["status", "--porcelain", "-uno"]).is_some_and(|changed| changed.is_empty()) => commit,
-        Some(commit) => commit + "+dirty",
-    }
-}
-
-fn nanos(duration: Duration) -> u64 {
-    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
+    // No `SMT_` name: replicas refuse those they do not know.
+    let named = std::env::var("BENCH_COMMIT").ok().filter(|commit| !commit.is_empty());
+    named.unwrap_or_else(|| concat!("smt-bench ", env!("CARGO_PKG_VERSION")).into())
 }

@@ -232,7 +232,7 @@ pub fn notice(text: &str) -> Notice {
             return Notice::Subscribed(Ok(()));
         }
         if after(bytes, br#""error":"#).is_some() {
-            return Notice::Subscribed(Err(text.chars().take(300).collect()));
+            return Notice::Subscribed(Err(text.chars().take(600).collect()));
         }
     }
     Notice::Other

@@ -36,25 +36,13 @@ pub fn primitives(directory: &Path) -> Result<Primitives> {
     })
 }
 
-/// Sets the run against the signature limit of `replicas` replicas: each checks each payer's signature once and does nothing else.
-///
-/// Of two calibrations the faster one is taken: the ratio is then not flattered by a neighbour who was busy during one of them.
-#[must_use]
-pub fn against_limit(
-    before: Primitives,
-    after: Option<Primitives>,
-    replicas: u32,
-    replica_cpu_us_per_payment: Option<f64>,
-) -> Calibration {
-    let rate = |primitives: &Primitives| primitives.ed25519_batch_per_cpu_second;
-    let best = after.iter().map(rate).fold(rate(&before), f64::max);
-    let limit = best / f64::from(replicas.max(1));
-    let reached = replica_cpu_us_per_payment.filter(|cpu| *cpu > 0.0).map(|cpu| 1e6 / cpu);
-    Calibration {
-        before,
-        after,
-        signature_limit_per_cpu_second: limit,
-        ratio_to_signature_limit: reached.filter(|_| limit > 0.0).map(|reached| reached / limit),
+impl Calibration {
+    /// CPU time of one signature check, in microseconds. The faster calibration counts, so that a neighbour who was busy during one of them
+    /// cannot flatter a ratio.
+    #[must_use]
+    pub fn signature_us(&self) -> f64 {
+        let rate = |primitives: &Primitives| primitives.ed25519_batch_per_cpu_second;
+        1e6 / self.after.iter().map(rate).fold(rate(&self.before), f64::max)
     }
 }
 
@@ -156,12 +144,9 @@ mod tests {
     }
 
     #[test]
-    fn the_limit_is_of_the_faster_calibration() {
+    fn the_faster_calibration_counts() {
         let of = |rate| Primitives { ed25519_batch_per_cpu_second: rate, ..Primitives::default() };
-        let calibration = against_limit(of(60_000.0), Some(of(66_000.0)), 3, Some(100.0));
-        assert_eq!(calibration.signature_limit_per_cpu_second, 22_000.0);
-        assert_eq!(calibration.ratio_to_signature_limit, Some(10_000.0 / 22_000.0));
-        assert_eq!(against_limit(of(60_000.0), None, 3, None).ratio_to_signature_limit, None);
-        assert_eq!(against_limit(of(0.0), None, 3, Some(1.0)).ratio_to_signature_limit, None);
+        assert_eq!(Calibration { before: of(40_000.0), after: Some(of(50_000.0)) }.signature_us(), 20.0);
+        assert_eq!(Calibration { before: of(40_000.0), after: None }.signature_us(), 25.0);
     }
 }

@@ -84,12 +84,19 @@ impl Reading {
     #[must_use]
     pub fn threads_since(&self, earlier: &Reading) -> BTreeMap<String, Duration> {
         let mut by_name: BTreeMap<String, Duration> = BTreeMap::new();
-        for (key, thread) in &self.threads {
-            let before = earlier.threads.get(key).map_or(Duration::ZERO, |thread| thread.cpu);
-            let sum = by_name.entry(thread.name.clone()).or_default();
-            *sum = sum.saturating_add(thread.cpu.saturating_sub(before));
+        for (name, cpu) in self.each_thread_since(earlier) {
+            let sum = by_name.entry(name.to_owned()).or_default();
+            *sum = sum.saturating_add(cpu);
         }
         by_name
+    }
+
+    /// The same for each single thread.
+    pub fn each_thread_since(&self, earlier: &Reading) -> impl Iterator<Item = (&str, Duration)> {
+        self.threads.iter().map(|(key, thread)| {
+            let before = earlier.threads.get(key).map_or(Duration::ZERO, |thread| thread.cpu);
+            (thread.name.as_str(), thread.cpu.saturating_sub(before))
+        })
     }
 }
 
@@ -97,6 +104,18 @@ impl Reading {
 /// not tell. A machine of its own has none.
 #[must_use]
 pub fn stolen() -> Option<Duration> {
+    kernel_stats()?.total.steal_duration()
+}
+
+/// How long the machine's mean core has had nothing to do, since boot.
+#[must_use]
+pub fn idle() -> Option<Duration> {
+    let KernelStats { total, cpu_time, .. } = kernel_stats()?;
+    let idle = total.idle_duration().saturating_add(total.iowait_duration().unwrap_or_default());
+    idle.checked_div(u32::try_from(cpu_time.len()).ok()?)
+}
+
+fn kernel_stats() -> Option<KernelStats> {
     // Of these values, the parser needs only the ticks.
     let system = ExplicitSystemInfo {
         ticks_per_second: clock_ticks_per_second(),
@@ -104,7 +123,7 @@ pub fn stolen() -> Option<Duration> {
         page_size: 0,
         is_little_endian: true,
     };
-    KernelStats::from_file("/proc/stat", &system).ok()?.total.steal_duration()
+    KernelStats::from_file("/proc/stat", &system).ok()
 }
 
 /// Length of a tick of `/proc/PID/stat`.

@@ -4,9 +4,9 @@
 //! costs the machine about 30 µs a thread and keeps time under the name of threads that end within the window; what they did after their last
 //! reading shows as [`ENDED`].
 
-use super::procfs::{Reading, stolen, tick};
+use super::procfs::{Reading, idle, stolen, tick};
 use super::stages;
-use crate::result::{Process, Second, StageCpu, ThreadCpu};
+use crate::result::{BusyThread, Process, Second, StageCpu, ThreadCpu};
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
@@ -70,6 +70,7 @@ struct Moment {
 #[derive(Clone, Debug)]
 pub struct Snapshot {
     at: Instant,
+    idle: Option<Duration>,
     processes: Vec<(Watched, Reading, BTreeMap<String, Duration>)>,
 }
 
@@ -80,6 +81,10 @@ pub struct Usage {
     pub processes: Vec<Process>,
     /// CPU of all replicas by stage, the largest first.
     pub stages: Vec<StageCpu>,
+    /// The busiest single thread of each process.
+    pub busiest: Vec<BusyThread>,
+    /// The share of the time in which the machine's cores were busy, or those that these processes may use.
+    pub machine_busy: f64,
     /// CPU seconds of all replicas.
     pub replica_cpu_s: f64,
     /// CPU seconds of all other processes.
@@ -115,7 +120,7 @@ impl Recorder {
         let mut state = lock(&self.state);
         let at = state.read();
         let copy = |account: &Account| (account.watched.clone(), account.last.clone(), account.threads.clone());
-        Snapshot { at, processes: state.processes.iter().map(copy).collect() }
+        Snapshot { at, idle: idle(), processes: state.processes.iter().map(copy).collect() }
     }
 
     /// Puts the replicas' CPU and memory, and what neighbours took, into `seconds`, whose `at_s` count from `origin`.
@@ -199,7 +204,7 @@ impl Snapshot {
     /// What was used between `earlier` and this snapshot of the same recorder.
     #[must_use]
     pub fn usage_since(&self, earlier: &Snapshot) -> Usage {
-        let wall = self.at.saturating_duration_since(earlier.at).as_secs_f64();
+        let wall = self.at.saturating_duration_since(earlier.at).as_secs_f64().max(1e-9);
         let mut usage = Usage { replica_bytes_written: Some(0), ..Usage::default() };
         let mut stages: BTreeMap<String, Duration> = BTreeMap::new();
         for ((watched, after, threads), (_, before, threads_before)) in self.processes.iter().zip(&earlier.processes) {
@@ -214,10 +219,14 @@ impl Snapshot {
             } else {
                 usage.other_cpu_s += cpu.as_secs_f64();
             }
+            if let Some((thread, cpu)) = after.each_thread_since(before).max_by_key(|(_, cpu)| *cpu) {
+                let (process, cores) = (watched.name.clone(), cpu.as_secs_f64() / wall);
+                usage.busiest.push(BusyThread { process, thread: thread.to_owned(), cores });
+            }
             usage.processes.push(Process {
                 name: watched.name.clone(),
                 cpu_s: cpu.as_secs_f64(),
-                cores: if wall > 0.0 { cpu.as_secs_f64() / wall } else { 0.0 },
+                cores: cpu.as_secs_f64() / wall,
                 rss_start_bytes: before.resident,
                 rss_end_bytes: after.resident,
                 bytes_written: written,
@@ -225,6 +234,9 @@ impl Snapshot {
             });
         }
         usage.stages = shares(&stages);
+        let cores = std::thread::available_parallelism().map_or(1, usize::from) as f64;
+        let idle = self.idle.zip(earlier.idle).map_or(wall, |(now, then)| now.saturating_sub(then).as_secs_f64());
+        usage.machine_busy = (((usage.replica_cpu_s + usage.other_cpu_s) / cores).max(wall - idle) / wall).min(1.0);
         usage
     }
 }

@@ -5,6 +5,7 @@
 
 use std::ffi::OsString;
 use std::fs;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -18,7 +19,6 @@ use smt_types::message::NodeId;
 use smt_types::{Canonical, Genesis, NetworkId};
 
 use super::namespaces::{self, Links};
-use crate::load::sockets::Endpoint;
 use crate::result::Mode;
 
 /// Longest wait for a replica to be ready: it reads the genesis and builds a tree of all accounts first.
@@ -62,6 +62,15 @@ impl Layout {
 /// Turns the command line of a process into the one that is run. A wrapper must keep the process id, as `env` does.
 pub type Wrap<'a> = &'a dyn Fn(Vec<OsString>) -> Vec<OsString>;
 
+/// A replica that the harness has started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LocalEndpoint {
+    /// Its index in its shard.
+    pub replica: u8,
+    /// Where it serves clients.
+    pub rpc: SocketAddr,
+}
+
 /// A running network. Ends when dropped.
 #[derive(Debug)]
 pub struct Processes {
@@ -71,7 +80,7 @@ pub struct Processes {
     replicas: Vec<Process>,
     /// The command line and the log of each.
     lines: Vec<(Vec<OsString>, PathBuf)>,
-    endpoints: Vec<Endpoint>,
+    endpoints: Vec<LocalEndpoint>,
 }
 
 /// The line that `smt-node dev --json` prints. Its endpoints are in the order of [`Shape::nodes`].
@@ -107,11 +116,11 @@ impl Processes {
                 running.start_each(spec, &hosts.join(","), wrap)?
             }
         };
-        for (NodeId { shard, replica }, url) in nodes.into_iter().zip(urls) {
+        for (NodeId { replica, .. }, url) in nodes.into_iter().zip(urls) {
             probe::wait_ready(&url, READY)?;
             let rpc =
                 url.trim_start_matches("http://").parse().with_context(|| format!("a replica serves at {url}"))?;
-            running.endpoints.push(Endpoint { shard: shard.index(), replica: replica.0, rpc });
+            running.endpoints.push(LocalEndpoint { replica: replica.0, rpc });
         }
         Ok(running)
     }
@@ -163,7 +172,7 @@ impl Processes {
     }
 
     /// Every replica's index and endpoint.
-    pub fn endpoints(&self) -> Vec<Endpoint> {
+    pub fn endpoints(&self) -> Vec<LocalEndpoint> {
         self.endpoints.clone()
     }
 

@@ -8,8 +8,6 @@ use anyhow::Result;
 use serde_json::Value;
 use smt_harness::Process;
 
-use crate::load::sockets::Endpoint;
-
 /// How long it may take to read its circuit and to make the key, which takes minutes the first time.
 const OPENED: Duration = Duration::from_secs(900);
 
@@ -18,13 +16,13 @@ const OPENED: Duration = Duration::from_secs(900);
 pub struct Prover(Process);
 
 impl Prover {
-    /// Starts `node prove` for the network of `endpoint`, with the circuits in `circuits`; answers once it begins to prove.
+    /// Starts `node prove` for the network at `url`, with the circuits in `circuits`; answers once it begins to prove.
     ///
     /// # Errors
     /// A program that cannot be started; a network that this prover cannot prove.
-    pub fn start(node: &Path, endpoint: &Endpoint, circuits: &Path, dir: &Path) -> Result<Prover> {
+    pub fn start(node: &Path, url: &str, circuits: &Path, dir: &Path) -> Result<Prover> {
         let mut command = Command::new(node);
-        command.args(["prove", "--json", "--rpc", &format!("http://{}", endpoint.rpc), "--circuits"]).arg(circuits);
+        command.args(["prove", "--json", "--rpc", url, "--circuits"]).arg(circuits);
         let running = Process::spawn("the prover", command, Some(&dir.join("prover.log")))?;
         running.wait_for(OPENED, |line| field(line, "opened"))?;
         Ok(Prover(running))
@@ -53,8 +51,7 @@ mod tests {
     #[test]
     fn a_prover_that_cannot_work_is_told() {
         let dir = tempfile::tempdir().unwrap();
-        let endpoint = Endpoint { shard: 0, replica: 0, rpc: "127.0.0.1:1".parse().unwrap() };
-        let error = Prover::start(Path::new("/bin/false"), &endpoint, dir.path(), dir.path()).unwrap_err();
+        let error = Prover::start(Path::new("/bin/false"), "http://127.0.0.1:1", dir.path(), dir.path()).unwrap_err();
         assert!(error.to_string().contains("the prover ended before it was ready"), "{error}");
         assert_eq!(field(r#"{"number":3}"#, "number"), Some(3.into()));
         assert_eq!(field("noise", "number"), None);

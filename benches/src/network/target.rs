@@ -6,20 +6,27 @@ use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail, ensure};
-use serde_json::Value;
+use anyhow::{Context, Result, ensure};
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use serde_json::{Value, json};
 use smt_api::client::{Client, ClientError};
-use smt_api::methods::{GetAccount, GetNodeInfo};
-use smt_api::schema::{ByAddress, Empty};
+use smt_api::error::ErrorKind;
+use smt_api::methods::{GetAccount, GetNodeInfo, MethodDef as _, SubmitTransactions};
+use smt_api::schema::{self, Account, ByAddress, Empty, WaitFor};
+use smt_base::output::one_line;
+use smt_client::Connection;
+use smt_client::blocking::block_on;
 use smt_types::address::Hrp;
-use smt_types::{Address, Committee, Genesis, ShardAddress};
+use smt_types::{Address, Canonical as _, Committee, Digest, Genesis, ShardAddress, SignedPayment};
 
 use super::processes::Processes;
-use crate::load::accounts::Accounts;
-use crate::load::sockets::Endpoint;
+use crate::load::progress::Progress;
 
-/// Connections used to read what accounts hold.
-const READERS: usize = 8;
+/// Accounts that are requested at once.
+const READS_AT_ONCE: usize = 128;
+/// How long a call that prepares a run is repeated.
+const PATIENCE: Duration = Duration::from_secs(60);
+const SEQ_TAKEN: &str = "all parts of a run need the same flags, and the key must not be used elsewhere meanwhile";
 
 /// An address that replicas can take for a proxy, while the clients at 127.0.0.1 remain without limits.
 pub(crate) const PROXY: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
@@ -29,30 +36,39 @@ pub(crate) const PROXY: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
 pub struct Target {
     /// Its genesis.
     pub genesis: Genesis,
+    /// Its genesis hash, according to the endpoints.
+    pub hash: Digest,
     /// Committees in shard order, possession of keys checked.
     pub committees: Vec<Committee>,
-    /// Every replica that can be reached.
+    /// Every replica that can be reached, in the order of shards and replicas.
     pub endpoints: Vec<Endpoint>,
 }
 
-/// Balances before the run.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Initial {
-    /// All the same: a network of our own.
-    Same(u64),
-    /// One by one.
-    Each(Vec<u64>),
+/// A replica and where it serves clients.
+#[derive(Clone, Debug)]
+pub struct Endpoint {
+    /// Number of its shard.
+    pub shard: u32,
+    /// Its index.
+    pub replica: u8,
+    /// A client of it, which knows its URL.
+    pub client: Client,
 }
 
-impl Initial {
-    /// One account's.
-    pub fn of(&self, account: u32) -> u64 {
-        match self {
-            Initial::Same(balance) => *balance,
-            Initial::Each(balances) => {
-                usize::try_from(account).ok().and_then(|index| balances.get(index).copied()).unwrap_or(0)
-            }
-        }
+/// What an account holds. One that has never been paid holds the default.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Held {
+    /// Base units.
+    pub balance: u64,
+    /// The seq of its next payment.
+    pub seq: u64,
+    /// Whether payments to it have yet to be credited.
+    pub has_incoming: bool,
+}
+
+impl From<Account> for Held {
+    fn from(account: Account) -> Held {
+        Held { balance: account.balance.0, seq: account.next_seq.0, has_incoming: !account.incoming.is_empty() }
     }
 }
 
@@ -60,37 +76,49 @@ impl Target {
     /// A network of our own.
     ///
     /// # Errors
-    /// A genesis file that cannot be read.
+    /// As [`Target::at`].
     pub fn of(processes: &Processes) -> Result<Target> {
-        let (genesis, committees) = read(&processes.genesis_file())?;
-        Ok(Target { genesis, committees, endpoints: processes.endpoints() })
+        let urls: Vec<String> = processes.endpoints().iter().map(|local| format!("http://{}", local.rpc)).collect();
+        Target::at(&urls, Some(&processes.genesis_file()))
     }
 
-    /// A network that is there. Each endpoint is asked which replica it is; the genesis comes from `file`, or from the first endpoint.
+    /// A network that is there. Each endpoint is asked which replica it is, and followers and endpoints that do not answer are left out. The
+    /// genesis comes from `file`, or from the first endpoint.
     ///
     /// # Errors
-    /// An endpoint that does not answer, replicas of different networks, a genesis that cannot be had.
-    pub fn at(endpoints: &[SocketAddr], file: Option<&Path>) -> Result<Target> {
-        let mut found = Vec::new();
-        let mut hash = None;
-        for rpc in endpoints {
-            let info =
-                client(*rpc).call::<GetNodeInfo>(&Empty {}).with_context(|| format!("asking {rpc} who it is"))?;
-            ensure!(*hash.get_or_insert(info.genesis_hash) == info.genesis_hash, "{rpc} is of another network");
-            let shard: ShardAddress = info.shard.0.parse().with_context(|| format!("{rpc} names its shard"))?;
-            found.push(Endpoint { shard: shard.index(), replica: info.replica, rpc: *rpc });
+    /// No replica that answers, replicas of different networks, a genesis that cannot be had.
+    pub fn at(urls: &[String], file: Option<&Path>) -> Result<Target> {
+        let (mut endpoints, mut hash) = (Vec::new(), None);
+        for url in urls {
+            let client = Client::new(url);
+            let ask = || client.call::<GetNodeInfo>(&Empty {});
+            // An earlier run may have used up our rate. Any other failure is reported at once.
+            let info = match ask() {
+                Err(error) if error.kind() == Some(ErrorKind::RateLimited) => retry(Instant::now(), PATIENCE, ask),
+                reply => reply.map_err(Into::into),
+            };
+            let warn = |error| eprintln!("warning: leaving out {url}: {}", one_line(&format!("{error:#}")));
+            let Ok(info) = info.map_err(warn) else { continue };
+            ensure!(*hash.get_or_insert(info.genesis_hash) == info.genesis_hash, "{url} is of another network");
+            let shard: ShardAddress = info.shard.0.parse().with_context(|| format!("{url} names its shard"))?;
+            if info.replica < info.committee_size {
+                endpoints.push(Endpoint { shard: shard.index(), replica: info.replica, client });
+            }
         }
-        let Some(first) = endpoints.first() else { bail!("no endpoints") };
+        endpoints.sort_by_key(|endpoint| (endpoint.shard, endpoint.replica));
+        endpoints.dedup_by_key(|endpoint| (endpoint.shard, endpoint.replica));
+        let (first, hash) =
+            endpoints.first().zip(hash).context("no replica has answered; list replicas with --endpoints")?;
         let (genesis, committees) = match file {
             Some(file) => read(file)?,
             None => {
-                let reply = client(*first).genesis().context("asking for the genesis file")?;
-                let bytes =
-                    reply.file.context("the endpoint does not send the genesis file: give it with --genesis")?;
+                let reply = retry(Instant::now(), PATIENCE, || first.client.genesis());
+                let bytes = reply.context("asking for the genesis file")?.file;
+                let bytes = bytes.context("the endpoint does not send the genesis file: give it with --genesis")?;
                 Genesis::read(&bytes.0).context("the endpoint's genesis")?
             }
         };
-        Ok(Target { genesis, committees, endpoints: found })
+        Ok(Target { genesis, hash: Digest(hash.0), committees, endpoints })
     }
 
     /// Replicas per shard.
@@ -104,54 +132,91 @@ impl Target {
         ShardAddress::count(self.genesis.level)
     }
 
+    /// How long so many epochs take.
+    pub fn epochs(&self, count: u32) -> Duration {
+        Duration::from_millis(self.genesis.epoch_ms.into()).saturating_mul(count)
+    }
+
     /// Prefix of its addresses.
     pub fn hrp(&self) -> Hrp {
         self.genesis.hrp()
     }
 
-    /// A replica's endpoint.
-    pub fn endpoint(&self, shard: u32, replica: u8) -> Option<Endpoint> {
-        self.endpoints.iter().copied().find(|endpoint| endpoint.shard == shard && endpoint.replica == replica)
+    /// The endpoints of a shard.
+    pub fn of_shard(&self, shard: u32) -> impl Iterator<Item = &Endpoint> {
+        self.endpoints.iter().filter(move |endpoint| endpoint.shard == shard)
     }
 
-    /// One account as its shard has it now: balance and next seq.
+    /// The first of them.
+    ///
+    /// # Errors
+    /// The shard has none.
+    pub fn first(&self, shard: u32) -> Result<&Endpoint> {
+        self.of_shard(shard).next().with_context(|| format!("no endpoint is a replica of shard {shard}"))
+    }
+
+    /// One account as its shard has it now.
     ///
     /// # Errors
     /// No endpoint, or none that answers.
-    pub fn account(&self, client: &Client, address: &Address) -> Result<(u64, u64)> {
-        let request = ByAddress { address: smt_api::convert::address_text(address, self.hrp()) };
-        let account = client.call::<GetAccount>(&request)?;
-        Ok((account.balance.0, account.next_seq.0))
+    pub fn account(&self, address: &Address) -> Result<Held> {
+        self.account_at(self.first(address.shard(self.genesis.level).index())?, address)
     }
 
-    /// Reads what all accounts hold, and where their seqs stand: a network may have seen other runs.
+    /// The same according to one replica.
     ///
     /// # Errors
-    /// An endpoint that does not answer, accounts that do not exist.
-    pub fn read_accounts(&self, accounts: &mut Accounts) -> Result<Initial> {
-        let all: Vec<u32> = (0..accounts.len()).collect();
-        let chunk = all.len().div_ceil(READERS).max(1);
-        let shared = &*accounts;
-        let parts: Vec<Result<Vec<(u64, u64)>>> = std::thread::scope(|scope| {
-            let read = |part: &[u32]| {
-                let mut held = Vec::with_capacity(part.len());
-                for account in part {
-                    let shard = shared.shard_of(*account);
-                    let endpoint = self.endpoints.iter().find(|endpoint| endpoint.shard == shard);
-                    let endpoint = endpoint.with_context(|| format!("no endpoint of shard {shard}"))?;
-                    held.push(self.account(&client(endpoint.rpc), &shared.address(*account))?);
-                }
-                Ok(held)
-            };
-            let threads: Vec<_> = all.chunks(chunk).map(|part| scope.spawn(move || read(part))).collect();
-            threads.into_iter().map(|thread| thread.join().unwrap_or_else(|_| bail!("a reader panicked"))).collect()
-        });
-        let mut balances = Vec::with_capacity(all.len());
-        for (account, (balance, seq)) in all.into_iter().zip(parts.into_iter().collect::<Result<Vec<_>>>()?.concat()) {
-            balances.push(balance);
-            accounts.start_at(account, seq);
+    /// It does not answer.
+    pub fn account_at(&self, endpoint: &Endpoint, address: &Address) -> Result<Held> {
+        let request = ByAddress { address: smt_api::convert::address_text(address, self.hrp()) };
+        retry(Instant::now(), PATIENCE, || match endpoint.client.call::<GetAccount>(&request) {
+            Err(error) if error.kind() == Some(ErrorKind::UnknownAccount) => Ok(Held::default()),
+            reply => reply.map(Held::from),
+        })
+    }
+
+    /// Many accounts. The requests share one WebSocket to each shard, so that distance costs little.
+    ///
+    /// # Errors
+    /// A shard does not answer, or the run is interrupted.
+    pub fn accounts(&self, addresses: &[Address], progress: &mut Progress) -> Result<Vec<Held>> {
+        let connect = |shard| Ok(Connection::new([self.first(shard)?.client.url()])?);
+        let connections: &[Connection] = &(0..self.shards()).map(connect).collect::<Result<Vec<_>>>()?;
+        let read = async |address: &Address| {
+            let connection = connections.get(usize::try_from(address.shard(self.genesis.level).index())?);
+            let params = json!({ "address": address.to_bech32(self.hrp()) });
+            match connection.context("no such shard")?.insist(GetAccount::NAME, &params).await {
+                Err(error) if error.kind == ErrorKind::UnknownAccount.word() => Ok(Held::default()),
+                reply => anyhow::Ok(serde_json::from_value::<Account>(reply?)?.into()),
+            }
+        };
+        let (mut replies, mut held) = (stream::iter(addresses).map(&read).buffered(READS_AT_ONCE), Vec::new());
+        while let Some(one) = block_on(replies.try_next()).context("reading the accounts")? {
+            held.push(one);
+            progress.advance("reading accounts", held.len(), addresses.len())?;
         }
-        Ok(Initial::Each(balances))
+        Ok(held)
+    }
+
+    /// Submits payments in one call, and resubmits them until all are certified.
+    ///
+    /// # Errors
+    /// One of them is refused, or is not certified in time.
+    pub fn submit(&self, payments: &[SignedPayment]) -> Result<()> {
+        let payer = payments.first().context("no payments")?.payment.payer.address();
+        let client = &self.first(payer.shard(self.genesis.level).index())?.client;
+        let payments = payments.iter().map(|payment| payment.to_bytes().into()).collect();
+        let request = schema::SubmitTransactions { payments, wait: Some(WaitFor::Certified), timeout_ms: None };
+        let submitted = retry(Instant::now(), PATIENCE, || {
+            let outcomes = client.call::<SubmitTransactions>(&request)?.outcomes;
+            // `pruned` means that a cut has used the seq, and nobody signs another payment with it.
+            let mut errors = outcomes.into_iter().filter_map(|outcome| outcome.into_result().err());
+            errors.find(|error| error.kind != ErrorKind::Pruned).map_or(Ok(()), |error| Err(error.into()))
+        });
+        submitted.map_err(|error| match error.downcast_ref().and_then(ClientError::kind) {
+            Some(ErrorKind::SeqUsed | ErrorKind::SeqConflict) => error.context(SEQ_TAKEN),
+            _ => error,
+        })
     }
 }
 

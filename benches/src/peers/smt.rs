@@ -32,7 +32,8 @@ use crate::report::text::whole;
 
 const SEED: u64 = 1;
 const ACCOUNTS: u32 = 1_000;
-const BUDGETS: &str = "--fuel-per-second 10000000000 --bytes-per-second 400000000";
+/// A hundred times the budgets of a public shard.
+pub(crate) const BUDGETS: &str = "--fuel-per-second 10000000000 --bytes-per-second 400000000";
 const CONNECTION_LIMITS: [&str; 2] = ["SMT_RPC_CONNECTIONS_MAX=10240", "SMT_RPC_CONNECTIONS_PER_ADDRESS_MAX=10240"];
 
 pub(super) struct Smt {

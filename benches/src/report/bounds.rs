@@ -1,18 +1,16 @@
 //! The bounds for a run, in one table: the bound, the goal beyond it, and the measured value.
 //!
 //! A bound is judged only by a run that can show it ("under load" by no idle run, one shard by no run of three), and by no incomplete
-//! run. A bound that a run cannot judge is left out; one that it did not measure says so. Between runs
-//! (cross-shard against same-shard) [`compare`](super::compare) judges.
+//! run. A bound that a run cannot judge is left out; one that it did not measure says so. CPU time depends too much on the
+//! processor for a fixed bound, so [`compare`](super::compare) judges it between runs.
 
 use super::text::{count, figure};
-use crate::result::{Mode, Outcome, Soak, Verdict};
+use crate::result::{Arrivals, Mode, Outcome, Soak, Verdict};
 
 /// Certified payments a second, one shard, under load.
 const RATE: (f64, f64) = (10_000.0, 29_000.0);
 /// Latency of `certified` under load, milliseconds.
 const P99_MS: f64 = 200.0;
-/// CPU of all replicas per payment, µs: bound and goal.
-const CPU_US: (f64, f64) = (100.0, 50.0);
 /// Syncs per payment and replica under load.
 const SYNCS: f64 = 0.02;
 /// Latency of `certified` at low load, milliseconds beyond twice the calibration's sync: median and 99 %.
@@ -95,7 +93,7 @@ struct Row {
 }
 
 /// Every bound of a single run.
-const ROWS: [Row; 15] = [
+const ROWS: [Row; 14] = [
     Row {
         what: "certified payments a second, one shard",
         unit: "/s",
@@ -108,21 +106,14 @@ const ROWS: [Row; 15] = [
         what: "certified p99 at that rate",
         unit: " ms",
         good: Good::AtMost,
-        limit: |run| loaded_shard(run).then_some((P99_MS, None)),
+        limit: |run| (loaded_shard(run) && run.arrivals == Arrivals::OpenLoop).then_some((P99_MS, None)),
         measured: |run| run.latency_ms.certified.map(|latency| latency.p99),
-    },
-    Row {
-        what: "CPU of all replicas per payment",
-        unit: " µs",
-        good: Good::AtMost,
-        limit: |run| loaded_shard(run).then_some((CPU_US.0, Some(CPU_US.1))),
-        measured: |run| run.replica_cpu_us_per_payment,
     },
     Row {
         what: "syncs per payment and replica",
         unit: "",
         good: Good::AtMost,
-        limit: |run| (separate(run) && under_load(run)).then_some((SYNCS, None)),
+        limit: |run| (separate(run) && (under_load(run) || !run.sweep.is_empty())).then_some((SYNCS, None)),
         measured: |run| run.fsyncs_per_payment,
     },
     Row {
@@ -317,9 +308,15 @@ fn loaded_shard(run: &Outcome) -> bool {
     separate(run) && shards(run) == 1 && under_load(run)
 }
 
-/// Offered as much as the bound asks for, or looked for the most that the network holds: a run at less shows nothing of either.
+/// Offered as much as the bound asks for, or as much as the network takes. A search within a bound on latency shows neither.
 fn under_load(run: &Outcome) -> bool {
-    load(run) >= RATE.0 || !run.sweep.is_empty()
+    (load(run) >= RATE.0 && run.arrivals == Arrivals::OpenLoop) || is_capacity(run)
+}
+
+/// Whether the run's rate is the highest sustained one of `--capacity`.
+#[must_use]
+pub fn is_capacity(run: &Outcome) -> bool {
+    run.costs.is_some() && run.arrivals == Arrivals::ClosedLoop
 }
 
 fn low_load_limit(run: &Outcome, base_ms: f64, sync_ms: Option<f64>) -> Option<Limit> {
@@ -358,20 +355,27 @@ mod tests {
     }
 
     #[test]
-    fn a_run_under_load_is_judged_by_rate_cpu_and_syncs() {
+    fn capacity_is_judged_by_its_rate_and_a_search_for_latency_is_not() {
+        let mut search = Outcome { sweep: sample::three_shards().sweep, ..sample::one_shard() };
+        search.seconds.iter_mut().for_each(|second| second.offered = 4_000);
+        assert_eq!(verdict(&search, "certified payments"), None);
+        let run = sample::capacity();
+        assert_eq!(verdict(&run, "certified payments"), Some(BoundVerdict::Held));
+        assert_eq!(verdict(&run, "certified p99"), None);
+    }
+
+    #[test]
+    fn a_run_under_load_is_judged_by_rate_and_syncs() {
         let mut run = sample::one_shard();
         assert_eq!(verdict(&run, "certified payments"), Some(BoundVerdict::Held));
-        assert_eq!(verdict(&run, "CPU of all"), Some(BoundVerdict::Held));
         assert_eq!(verdict(&run, "certified p50 at low"), None);
         let mut smoke = run.clone();
         smoke.seconds.iter_mut().for_each(|second| second.offered = 1_000);
         assert_eq!(verdict(&smoke, "certified payments"), None);
         assert_eq!(verdict(&smoke, "syncs"), None);
         run.certified_per_second = 9_999.0;
-        run.replica_cpu_us_per_payment = Some(49.0);
         run.fsyncs_per_payment = None;
         assert_eq!(verdict(&run, "certified payments"), Some(BoundVerdict::Missed));
-        assert_eq!(verdict(&run, "CPU of all"), Some(BoundVerdict::Goal));
         assert_eq!(verdict(&run, "syncs"), Some(BoundVerdict::NotMeasured));
         run.complete = false;
         assert_eq!(judge(&run), []);

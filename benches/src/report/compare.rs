@@ -9,28 +9,29 @@ use crate::result::Outcome;
 use anyhow::{Result, ensure};
 use std::collections::BTreeSet;
 
-/// CPU per payment with cross-shard traffic over without: bound and goal.
+/// CPU time of a payment in full batches, with cross-shard traffic over without: bound and goal.
 const CROSS_SHARD: (f64, f64) = (1.10, 1.05);
-/// The cross-shard bound is for this many shards, and offered rates that are equal to this share.
+/// The cross-shard bound is for this many shards.
 const SHARDS: usize = 3;
-const SAME_RATE: f64 = 0.02;
 /// Pairs that the bound asks for.
 const PAIRS: usize = 5;
 /// The parameter that may differ in a cross-shard comparison.
 const CROSS_SHARE: &str = "cross_share";
-/// Parameters that say where a report goes and nothing of the run.
-const INDIFFERENT: [&str; 4] = ["json", "html", "state", "node"];
+/// Parameters that say where files go and nothing of the run.
+const INDIFFERENT: [&str; 1] = ["state"];
 
 /// A figure of a run that has a ratio.
 type Figure = (&'static str, fn(&Outcome) -> Option<f64>);
 
-const FIGURES: [Figure; 12] = [
+const PAYMENT_CPU: Figure = ("CPU µs per payment in full batches", |run| run.costs.as_ref()?.payment_cpu_us);
+
+const FIGURES: [Figure; 13] = [
+    PAYMENT_CPU,
+    ("the same over its signature checks", |run| run.costs.as_ref()?.payment_over_signature_checks),
+    ("of that, µs of the busiest thread", |run| run.costs.as_ref()?.busiest_thread_us),
+    ("CPU µs per batch", |run| run.costs.as_ref()?.batch_cpu_us),
     ("certified a second and shard", |run| Some(run.certified_per_second)),
-    ("CPU µs per payment, all replicas", |run| run.replica_cpu_us_per_payment),
-    ("CPU µs per payment beyond the signature limit", |run| {
-        Some(run.replica_cpu_us_per_payment? - 1e6 / run.calibration.as_ref()?.signature_limit_per_cpu_second)
-    }),
-    ("CPU µs per payment, busiest thread", |run| summary::busiest(run).map(|(.., each_us)| each_us).reduce(f64::max)),
+    ("highest rate within the bound on p99", |run| run.rate_within_p99),
     ("CPU µs per payment, load generator", |run| run.generator_cpu_us_per_payment),
     ("certified p50 ms", |run| run.latency_ms.certified.map(|latency| latency.p50)),
     ("certified p99 ms", |run| run.latency_ms.certified.map(|latency| latency.p99)),
@@ -38,7 +39,6 @@ const FIGURES: [Figure; 12] = [
     ("snapshotted p99 ms", |run| run.latency_ms.snapshotted.map(|latency| latency.p99)),
     ("syncs per payment and replica", |run| run.fsyncs_per_payment),
     ("bytes written per payment and replica", |run| run.bytes_written_per_payment),
-    ("of the signature limit", |run| run.calibration.as_ref()?.ratio_to_signature_limit),
 ];
 
 /// What pairs of runs say.
@@ -160,6 +160,9 @@ fn warnings(pairs: &[(Outcome, Outcome)], differences: &[(String, String, String
     if several(|run| run.commit.clone()) && !differences.is_empty() {
         warnings.push("Both code and parameters differ: a ratio cannot be put down to either.".to_owned());
     }
+    if runs().any(|run| run.costs.is_none()) {
+        warnings.push("CPU time is compared only in full batches, which `tps --costs` measures.".to_owned());
+    }
     let limited = runs().filter(|run| run.generator_limited).count();
     if limited > 0 {
         warnings.push(format!("In {limited} runs the load generator was the limit."));
@@ -176,20 +179,13 @@ fn warnings(pairs: &[(Outcome, Outcome)], differences: &[(String, String, String
 /// Judged if the second runs have cross-shard traffic, the first none, and nothing else differs.
 fn cross_shard(pairs: &[(Outcome, Outcome)], differences: &[(String, String, String)]) -> Option<String> {
     let [(name, _, _)] = differences else { return None };
-    let rate = |run: &Outcome| bounds::load(run);
-    let fits = |(first, second): &(Outcome, Outcome)| {
-        let equal = (rate(first) - rate(second)).abs() <= SAME_RATE * rate(first);
-        equal && bounds::shards(first) == SHARDS && bounds::shards(second) == SHARDS
-    };
+    let fits =
+        |(first, second): &(Outcome, Outcome)| bounds::shards(first) == SHARDS && bounds::shards(second) == SHARDS;
     let none_in_first = pairs.iter().all(|pair| pair.0.counts.cross_shard == 0 && pair.1.counts.cross_shard > 0);
     if name != CROSS_SHARE || !none_in_first || !pairs.iter().all(fits) {
         return None;
     }
-    let ratio = FIGURES
-        .iter()
-        .find(|figure| figure.0.starts_with("CPU µs per payment, all"))
-        .and_then(|figure| row(figure, pairs));
-    let ratio = ratio.map(|row| row.3);
+    let ratio = row(&PAYMENT_CPU, pairs).map(|row| row.3);
     let verdict = match ratio {
         None => "not measured",
         Some(ratio) if ratio <= CROSS_SHARD.1 => "held, goal reached",
@@ -203,7 +199,7 @@ fn cross_shard(pairs: &[(Outcome, Outcome)], differences: &[(String, String, Str
     };
     let measured = or_dash(ratio, |ratio| format!("{ratio:.3}"));
     Some(format!(
-        "CPU per payment with cross-shard traffic over without: {measured}; bound ≤ {:.2}, goal ≤ {:.2}: {verdict}{few}",
+        "CPU per payment in full batches, with cross-shard traffic over without: {measured}; bound ≤ {:.2}, goal ≤ {:.2}: {verdict}{few}",
         CROSS_SHARD.0, CROSS_SHARD.1
     ))
 }
@@ -215,11 +211,11 @@ mod tests {
     use crate::result::Mode;
 
     fn pair(ratio: f64) -> (Outcome, Outcome) {
-        let second = sample::three_shards();
+        let second = Outcome { costs: sample::capacity().costs, ..sample::three_shards() };
         let mut first = second.clone();
         first.parameters.insert(CROSS_SHARE.into(), "0".into());
         first.counts.cross_shard = 0;
-        first.replica_cpu_us_per_payment = second.replica_cpu_us_per_payment.map(|cpu| cpu / ratio);
+        *first.costs.as_mut().unwrap().payment_cpu_us.as_mut().unwrap() /= ratio;
         (first, second)
     }
 
@@ -240,7 +236,7 @@ mod tests {
     fn a_second_difference_takes_the_verdict_away() {
         let (first, mut second) = pair(1.0);
         second.parameters.insert("epoch_ms".into(), "500".into());
-        second.parameters.insert("json".into(), "other.json".into());
+        second.parameters.insert("state".into(), "other".into());
         second.commit = "other".into();
         let comparison = compare(&[(first, second)]).unwrap();
         assert_eq!(comparison.cross_shard, None);
@@ -260,14 +256,14 @@ mod tests {
     }
 
     #[test]
-    fn the_busiest_thread_is_a_replicas_and_counts_per_payment() {
-        let mut run = Outcome { certified_per_second: 1_000.0, window_s: 10.0, ..sample::three_shards() };
-        for process in &mut run.processes {
-            process.threads[0].cpu_s = if process.name == "generator" { 9.0 } else { 0.5 };
-        }
-        assert!(summary::threads(&run).text().contains("20,000"));
-        let rows = compare(&[(run.clone(), run)]).unwrap().rows;
-        assert!(rows.contains(&("CPU µs per payment, busiest thread", 50.0, 50.0, 1.0)), "{rows:?}");
+    fn cpu_time_at_other_loads_decides_nothing() {
+        let (mut first, second) = pair(1.0);
+        first.costs = None;
+        let text = compare(&[(first, second)]).unwrap().text();
+        assert!(
+            text.contains("`tps --costs`") && text.contains("not measured") && !text.contains("per batch"),
+            "{text}"
+        );
     }
 
     #[test]

@@ -16,11 +16,13 @@ pub fn page(run: &Outcome) -> String {
         <style>\n{}</style>\n</head>\n<body>\n<h1>{title}</h1>\n",
         include_str!("page.css")
     ));
+    run.limit.iter().for_each(|limit| page.paragraph("limit", &limit.text));
     page.paragraph("", &format!("{}.", summary::headline(run)));
     for warning in summary::warnings(run) {
         page.paragraph("warning", &warning);
     }
     page.tiles(&tiles(run));
+    page.table(&summary::capacity(run));
     page.paragraph("soft", &run.not_shown);
     if run.complete {
         page.section("Bounds", "");
@@ -39,9 +41,10 @@ pub fn page(run: &Outcome) -> String {
         page.figures(vec![load_curve(run)]);
         page.table(&summary::sweep(run));
     }
-    page.section("CPU by stage", "All replicas, threads grouped by name.");
+    page.section("CPU time", "");
+    let (stages, payment_us) = summary::stage_shares(run);
     let parts: Vec<(String, f64, String)> =
-        run.stages.iter().map(|stage| (stage.name.clone(), stage.share, stage_text(run, stage.share))).collect();
+        stages.iter().map(|stage| (stage.name.clone(), stage.share, stage_text(payment_us, stage.share))).collect();
     page.figures(vec![bars("share of the replicas' CPU by stage", &parts)]);
     page.table(&summary::stage_cpu(run));
     page.table(&summary::processes(run));
@@ -51,9 +54,6 @@ pub fn page(run: &Outcome) -> String {
     page.section("The machine", "");
     if let Some(calibration) = summary::calibration(run) {
         page.table(&calibration);
-    }
-    if let Some(sentence) = summary::limit(run) {
-        page.paragraph("", &sentence);
     }
     page.table(&summary::circumstances(run));
     page.section("Payments and checks", "");
@@ -146,19 +146,19 @@ fn tiles(run: &Outcome) -> Vec<(&'static str, String)> {
     let ms = |of: fn(&crate::result::Percentiles) -> f64| {
         or_dash(run.latency_ms.certified.as_ref(), |latency| format!("{} ms", figure(of(latency))))
     };
-    let reached = run.calibration.as_ref().and_then(|calibration| calibration.ratio_to_signature_limit);
-    vec![
+    let mut tiles = vec![
         (rate, figure(run.certified_per_second)),
         ("certified, p50", ms(|latency| latency.p50)),
         ("certified, p99", ms(|latency| latency.p99)),
-        ("CPU per payment, all replicas", or_dash(run.replica_cpu_us_per_payment, |cpu| format!("{} µs", figure(cpu)))),
-        ("of the signature limit", or_dash(reached, percent)),
-        ("syncs per payment and replica", or_dash(run.fsyncs_per_payment, figure)),
-    ]
+    ];
+    let payment_us = run.costs.as_ref().and_then(|costs| costs.payment_cpu_us);
+    tiles.extend(payment_us.map(|cpu| ("CPU per payment in full batches", format!("{} µs", figure(cpu)))));
+    tiles.extend(run.calls.as_ref().map(|calls| ("calls a second", figure(calls.per_second))));
+    tiles
 }
 
-fn stage_text(run: &Outcome, share: f64) -> String {
-    let each = run.replica_cpu_us_per_payment.map(|cpu| format!(", {} µs a payment", figure(cpu * share)));
+fn stage_text(payment_us: Option<f64>, share: f64) -> String {
+    let each = payment_us.map(|cpu| format!(", {} µs a payment", figure(cpu * share)));
     percent(share) + &each.unwrap_or_default()
 }
 

@@ -114,12 +114,7 @@ pub(super) fn one_shard() -> Outcome {
         bytes_written_per_payment: Some(520.0),
         holds: Some(3),
         conflicts: Some(0),
-        calibration: Some(Calibration {
-            before: primitives(66_000.0, 1.0),
-            after: Some(primitives(64_500.0, 2.0)),
-            signature_limit_per_cpu_second: 22_000.0,
-            ratio_to_signature_limit: Some(0.519),
-        }),
+        calibration: Some(Calibration { before: primitives(66_000.0, 1.0), after: Some(primitives(64_500.0, 2.0)) }),
         processes: vec![
             process("replica 0-0", 20.0),
             process("replica 0-1", 17.5),
@@ -157,6 +152,20 @@ pub(super) fn one_shard() -> Outcome {
     }
 }
 
+/// What `--capacity` finds for one shard.
+pub(super) fn capacity() -> Outcome {
+    let run = one_shard();
+    let costs = Costs {
+        batch_cpu_us: Some(4_000.0),
+        payment_cpu_us: Some(136.0),
+        payment_over_signature_checks: Some(3.0),
+        busiest_thread: Some("`core` of replica 0-0".into()),
+        busiest_thread_us: Some(20.0),
+        stages: run.stages.clone(),
+    };
+    Outcome { arrivals: Arrivals::ClosedLoop, costs: Some(costs), rate_within_p99: Some(6_000.0), ..run }
+}
+
 /// Three shards with payments between them, and the rates tried.
 pub(super) fn three_shards() -> Outcome {
     let mut run = one_shard();
@@ -177,7 +186,6 @@ pub(super) fn three_shards() -> Outcome {
         certified_per_second: rate.min(3_300.0),
         p50_ms: p99_ms / 3.0,
         p99_ms,
-        replica_cpu_us_per_payment: Some(95.0),
         backlog_growth: if held { 3 } else { 9_000 },
         held,
         reason: if held { String::new() } else { "the backlog grew".into() },

@@ -2,7 +2,7 @@
 
 use super::bounds::{self, BoundVerdict};
 use super::text::{Table, count, figure, mebibytes, or_dash, percent};
-use crate::result::{Arrivals, Latencies, Mode, Outcome, Percentiles, Verdict};
+use crate::result::{Arrivals, Latencies, Mode, Outcome, Percentiles, StageCpu, Verdict};
 use smt_hostile::Tally;
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -11,6 +11,7 @@ pub(super) fn title(run: &Outcome) -> String {
     let arrivals = match run.arrivals {
         Arrivals::OpenLoop => "open loop",
         Arrivals::ClosedLoop => "closed loop (latencies hide waiting)",
+        Arrivals::FullBatches => "one full batch in flight",
     };
     format!("smt-bench tps: {}, {arrivals}", run.mode.words())
 }
@@ -18,12 +19,46 @@ pub(super) fn title(run: &Outcome) -> String {
 /// The throughput in one sentence, with what it is a rate of.
 pub(super) fn headline(run: &Outcome) -> String {
     let rate = figure(run.certified_per_second);
-    match bounds::shards(run) {
+    let payments = match bounds::shards(run) {
         1 => format!("{rate} certified payments a second, one shard"),
+        shards if run.mode == Mode::Endpoints => {
+            let all = figure(run.certified_per_second_by_shard.iter().sum());
+            format!("{rate} certified payments a second per shard, and {all} in all {shards} shards")
+        }
         shards => format!(
             "{rate} certified payments a second per shard, the mean of {shards} shards that share this machine; that is no figure of a network"
         ),
-    }
+    };
+    let calls = run.calls.as_ref().map(|calls| {
+        format!(
+            "; beside them {} calls a second, of {} offered",
+            figure(calls.per_second),
+            figure(calls.offered_per_second)
+        )
+    });
+    let part = run.parameters.get("part").map(|part| format!(" (only part {part}; `smt-bench merge` adds the others)"));
+    payments + &calls.unwrap_or_default() + &part.unwrap_or_default()
+}
+
+/// What a shard can carry, as far as the run has measured it.
+pub(super) fn capacity(run: &Outcome) -> Table {
+    let mut table = Table::new(&[]).of_words();
+    let mut row = |name: &str, value: Option<f64>, unit: &str| {
+        value.into_iter().for_each(|value| table.row([name, &format!("{} {unit}", figure(value))]));
+    };
+    let (costs, rate) = (run.costs.clone().unwrap_or_default(), "payments a second and shard");
+    row("highest sustained rate (closed loop)", bounds::is_capacity(run).then_some(run.certified_per_second), rate);
+    let bound = run.parameters.get("p99_bound").map_or("?", |bound| bound.trim_end_matches(".0"));
+    row(&format!("highest rate with a p99 of at most {bound} ms"), run.rate_within_p99, rate);
+    let (thread, thread_us) = (costs.busiest_thread.unwrap_or_default(), costs.busiest_thread_us);
+    let unit = format!("{rate} ({thread}, {} µs each)", or_dash(thread_us, figure));
+    row("ESTIMATE: the busiest thread is full at", thread_us.map(|us| 1e6 / us), &unit);
+    row("CPU time of a batch, all replicas", costs.batch_cpu_us, "µs");
+    row("CPU time of a payment in full batches", costs.payment_cpu_us, "µs");
+    let checks =
+        format!("the same over {} signature checks", or_dash(bounds::replicas(run), |count| count.to_string()));
+    row(&checks, costs.payment_over_signature_checks, "×");
+    table
 }
 
 /// Share of the machine from which on neighbours' part is worth a warning.
@@ -51,10 +86,13 @@ pub(super) fn warnings(run: &Outcome) -> Vec<String> {
             warnings.push(format!("The check '{name}' failed: {}", check.text));
         }
     }
+    for (kind, number) in run.calls.iter().flat_map(|calls| &calls.failed) {
+        warnings.push(format!("{} calls have failed with `{kind}`.", count(*number)));
+    }
     if run.generator_limited {
         let why = &run.generator_reason;
         warnings.push(format!(
-            "The load generator was the limit ({why}): throughput is a lower bound, latency is too high."
+            "The load generator has not kept up ({why}): throughput is a lower bound, latency is too high."
         ));
     }
     if let Some((mean, _)) = stolen(run).filter(|(mean, _)| *mean >= STOLEN) {
@@ -76,10 +114,15 @@ pub(super) fn circumstances(run: &Outcome) -> Table {
     table.row(["run", &format!("{started}, window of {} s", figure(run.window_s))]);
     table.row(["code", &run.commit]);
     let memory = mebibytes(machine.memory_bytes);
-    table.row(["machine", &format!("{}, {} cores, {memory}, Linux {}", machine.cpu, machine.cores, machine.kernel)]);
-    table.row(["instructions", &machine.simd]);
-    table.row(["state on", &machine.file_system]);
-    table.row(["sync option", &run.sync]);
+    let described = format!("{}, {} cores, {memory}, Linux {}", machine.cpu, machine.cores, machine.kernel);
+    if run.mode == Mode::Endpoints {
+        table.row(["generator's machine", &described]);
+    } else {
+        table.row(["machine", &described]);
+        table.row(["instructions", &machine.simd]);
+        table.row(["state on", &machine.file_system]);
+        table.row(["sync option", &run.sync]);
+    }
     if run.mode == Mode::Namespaces {
         let of = |name: &str| run.parameters.get(name).map_or("?", String::as_str);
         let links = format!(
@@ -91,11 +134,7 @@ pub(super) fn circumstances(run: &Outcome) -> Table {
         table.row(["links", &links]);
         table.row(["packets, whole run", of("packets")]);
     }
-    let signed = if run.generator.pre_signed {
-        "payments signed before the clock started"
-    } else {
-        "payments signed as they go"
-    };
+    let signed = if run.generator.pre_signed { "all payments signed first" } else { "some or all signed under load" };
     table.row(["generator", &format!("{}, {signed}", run.generator.placed)]);
     table
 }
@@ -132,23 +171,20 @@ pub(super) fn counts(run: &Outcome) -> Table {
 
 /// Latencies by stage.
 pub(super) fn latencies(run: &Outcome) -> Table {
-    let mut table = Table::new(&["latency, ms", "p50", "p90", "p99", "p99.9", "max", "mean", "payments"]);
-    let mut rows = |kind: &str, latencies: &Latencies| {
-        for (stage, found) in stages(latencies) {
-            let Some(found) = found else { continue };
-            let figures = [found.p50, found.p90, found.p99, found.p999, found.max, found.mean].map(figure);
-            let name = [format!("{stage}{kind}")];
-            table.row(name.into_iter().chain(figures).chain([count(found.count)]));
-        }
+    let mut table = Table::new(&["latency, ms", "p50", "p90", "p99", "p99.9", "max", "mean", "number"]);
+    let mut row = |name: String, found: Option<Percentiles>| {
+        let Some(found) = found else { return };
+        let figures = [found.p50, found.p90, found.p99, found.p999, found.max, found.mean].map(figure);
+        table.row([name].into_iter().chain(figures).chain([count(found.count)]));
     };
-    rows("", &run.latency_ms);
-    for (kind, latencies) in
-        [(", same shard", &run.latency_same_shard_ms), (", cross-shard", &run.latency_cross_shard_ms)]
-    {
-        if let Some(latencies) = latencies {
-            rows(kind, latencies);
-        }
+    for (kind, latencies) in [
+        ("", Some(&run.latency_ms)),
+        (", same shard", run.latency_same_shard_ms.as_ref()),
+        (", cross-shard", run.latency_cross_shard_ms.as_ref()),
+    ] {
+        latencies.into_iter().flat_map(stages).for_each(|(stage, found)| row(format!("{stage}{kind}"), found));
     }
+    row("calls of the object".into(), run.calls.as_ref().and_then(|calls| calls.latency_ms));
     table
 }
 
@@ -166,7 +202,7 @@ pub(super) fn stages(latencies: &Latencies) -> [(&'static str, Option<Percentile
 pub(super) fn costs(run: &Outcome) -> Table {
     let mut table = Table::new(&[]).of_words();
     let us = |cpu: Option<f64>| or_dash(cpu, |cpu| format!("{} µs", figure(cpu)));
-    table.row(["CPU per payment, all replicas", &us(run.replica_cpu_us_per_payment)]);
+    table.row(["CPU per payment at this load, all replicas", &us(run.replica_cpu_us_per_payment)]);
     table.row(["CPU per payment, load generator", &us(run.generator_cpu_us_per_payment)]);
     table.row(["syncs per payment and replica", &or_dash(run.fsyncs_per_payment, figure)]);
     let bytes = or_dash(run.bytes_written_per_payment, |bytes| format!("{} B", figure(bytes)));
@@ -201,24 +237,17 @@ pub(super) fn calibration(run: &Outcome) -> Option<Table> {
     Some(table)
 }
 
-/// The run beside the signature limit, in a sentence.
-pub(super) fn limit(run: &Outcome) -> Option<String> {
-    let calibration = run.calibration.as_ref()?;
-    let limit = calibration.signature_limit_per_cpu_second;
-    let replicas = bounds::replicas(run).map_or_else(|| "the".to_owned(), |replicas| replicas.to_string());
-    let cost = if limit > 0.0 { figure(1e6 / limit) } else { "–".into() };
-    let reached = or_dash(calibration.ratio_to_signature_limit, percent);
-    Some(format!(
-        "Signature limit: {} payments per CPU-second ({cost} µs each), if {replicas} replicas did nothing but check each payer's signature once. This run: {reached} of it.",
-        figure(limit)
-    ))
+/// CPU of the replicas by stage: in full batches if those were measured, and then with the time of a payment.
+pub(super) fn stage_shares(run: &Outcome) -> (&[StageCpu], Option<f64>) {
+    run.costs.as_ref().map_or((&run.stages, None), |costs| (&costs.stages, costs.payment_cpu_us))
 }
 
-/// CPU of the replicas by stage.
+/// The same as a table.
 pub(super) fn stage_cpu(run: &Outcome) -> Table {
-    let mut table = Table::new(&["stage of all replicas", "CPU s", "share", "µs per payment"]);
-    for stage in &run.stages {
-        let each = run.replica_cpu_us_per_payment.map(|cpu| cpu * stage.share);
+    let mut table = Table::new(&["stage of all replicas", "CPU s", "share", "µs per payment in full batches"]);
+    let (stages, payment_us) = stage_shares(run);
+    for stage in stages {
+        let each = payment_us.map(|cpu| cpu * stage.share);
         table.row([stage.name.clone(), figure(stage.cpu_s), percent(stage.share), or_dash(each, figure)]);
     }
     table
@@ -240,22 +269,16 @@ pub(super) fn processes(run: &Outcome) -> Table {
     table
 }
 
-/// Each process of replicas with its busiest thread, and that thread's microseconds per payment of one shard. Threads of one name count as
-/// one: a runtime's busiest task moves between them.
-pub(super) fn busiest(run: &Outcome) -> impl Iterator<Item = (&str, &str, f64)> {
-    let payments = run.certified_per_second * run.window_s;
-    let replicas = run.processes.iter().filter(move |process| process.name != "generator" && payments > 0.0);
-    replicas.filter_map(move |process| {
-        let thread = process.threads.iter().max_by(|a, b| a.cpu_s.total_cmp(&b.cpu_s))?;
-        Some((process.name.as_str(), thread.name.as_str(), thread.cpu_s * 1e6 / payments))
-    })
-}
-
-/// What limits a shard on a machine with a core for each thread.
+/// The busiest thread of each process with replicas.
 pub(super) fn threads(run: &Outcome) -> Table {
-    let mut table = Table::new(&["process", "busiest thread", "µs per payment", "full at payments/s"]);
-    for (process, thread, each_us) in busiest(run) {
-        table.row([process.to_owned(), thread.to_owned(), figure(each_us), figure(1e6 / each_us)]);
+    let mut table = Table::new(&["process", "busiest thread", "share of a core"]);
+    for busiest in &run.busiest_threads {
+        table.row([&busiest.process, &busiest.thread, &percent(busiest.cores)]);
+    }
+    let all = bounds::replicas(run).unwrap_or(0).saturating_mul(bounds::shards(run));
+    if run.mode == Mode::Endpoints && run.busiest_threads.len() < all {
+        let unread = format!("{} of {all} replicas", all.saturating_sub(run.busiest_threads.len()));
+        table.row([unread.as_str(), "not read: rate-limited, unreachable or not listed", "–"]);
     }
     table
 }
@@ -263,7 +286,7 @@ pub(super) fn threads(run: &Outcome) -> Table {
 /// The rates tried.
 pub(super) fn sweep(run: &Outcome) -> Table {
     let mut table =
-        Table::new(&["offered/s and shard", "certified/s", "p50 ms", "p99 ms", "CPU µs", "backlog grew by", "verdict"]);
+        Table::new(&["offered/s and shard", "certified/s", "p50 ms", "p99 ms", "backlog grew by", "verdict"]);
     for point in &run.sweep {
         let limited = if point.generator_limited { ", generator at its limit" } else { "" };
         let verdict = if point.held { "held".to_owned() } else { format!("not held: {}", point.reason) };
@@ -272,7 +295,6 @@ pub(super) fn sweep(run: &Outcome) -> Table {
             figure(point.certified_per_second),
             figure(point.p50_ms),
             figure(point.p99_ms),
-            or_dash(point.replica_cpu_us_per_payment, figure),
             point.backlog_growth.to_string(),
             verdict + limited,
         ]);

@@ -10,25 +10,20 @@ const WIDTH: usize = 120;
 /// The text.
 #[must_use]
 pub fn text(run: &Outcome) -> String {
-    let mut parts = vec![summary::title(run)];
+    let mut parts: Vec<String> = run.limit.iter().map(|limit| fold(&limit.text)).collect();
     let warnings: Vec<String> = summary::warnings(run).iter().map(|warning| fold(&format!("!! {warning}"))).collect();
     if !warnings.is_empty() {
         parts.push(warnings.join("\n"));
     }
-    parts.push(table(&summary::circumstances(run)));
     parts.push(fold(&summary::headline(run)));
+    parts.extend(Some(table(&summary::capacity(run))).filter(|text| !text.is_empty()));
+    parts.push(format!("{}\n{}", summary::title(run), table(&summary::circumstances(run))));
     parts.push(table(&summary::counts(run)));
     parts.push(table(&summary::latencies(run)));
     parts.push(table(&summary::costs(run)));
     parts.extend(summary::calibration(run).as_ref().map(table));
-    parts.extend(summary::limit(run).as_deref().map(fold));
-    let rows = [
-        (!run.stages.is_empty(), summary::stage_cpu(run)),
-        (!run.processes.is_empty(), summary::processes(run)),
-        (summary::busiest(run).next().is_some(), summary::threads(run)),
-        (!run.sweep.is_empty(), summary::sweep(run)),
-    ];
-    parts.extend(rows.iter().filter(|(there, _)| *there).map(|(_, rows)| table(rows)));
+    let lists = [summary::stage_cpu(run), summary::processes(run), summary::threads(run), summary::sweep(run)];
+    parts.extend(lists.iter().filter(|list| list.rows().len() > 1).map(table));
     parts.extend(summary::special(run).iter().map(|sentence| fold(sentence)));
     parts.push(table(&summary::checks(run)));
     if run.complete {
@@ -67,11 +62,23 @@ mod tests {
     #[test]
     fn one_shard_is_told_with_its_bounds() {
         let text = text(&sample::one_shard());
-        for part in ["separate processes on loopback", "one shard", "p99.9", "Signature limit", "held", "does not show"]
-        {
+        for part in ["separate processes on loopback", "one shard", "p99.9", "p50", "held", "does not show"] {
             assert!(text.contains(part), "no '{part}' in\n{text}");
         }
         assert!(!text.contains("MISSED") && !text.contains("!!"), "{text}");
+    }
+
+    #[test]
+    fn the_limit_comes_first_and_the_estimate_is_marked() {
+        let mut run = sample::capacity();
+        run.limit = Some(super::super::limit::find(&run));
+        let text = text(&run).split_whitespace().collect::<Vec<_>>().join(" ");
+        assert!(text.starts_with("Limited by "), "{text}");
+        for part in
+            ["(closed loop) 10,460", "200 ms 6,000", "ESTIMATE: the busiest thread is full at 50,000", "checks 3.00 ×"]
+        {
+            assert!(text.contains(part), "no '{part}' in\n{text}");
+        }
     }
 
     #[test]
@@ -91,7 +98,7 @@ mod tests {
         run.generator_limited = true;
         let text = text(&run);
         assert!(text.contains("!! This run is not complete (stopped by Ctrl-C)"), "{text}");
-        assert!(text.contains("!! The load generator was the limit"), "{text}");
+        assert!(text.contains("!! The load generator has not kept up"), "{text}");
         assert!(!text.contains("what has to hold"), "{text}");
     }
 

@@ -33,6 +33,11 @@ impl<V: Clone> Cache<V> {
         slot.as_ref().filter(|(held, _)| held == key).map(|(_, value)| value.clone())
     }
 
+    /// The same, but it is forgotten now.
+    pub fn take(&self, key: &[u8; 32]) -> Option<V> {
+        self.slot(key)?.take_if(|(held, _)| held == key).map(|(_, value)| value)
+    }
+
     /// Remembers a value.
     pub fn hold(&self, key: &[u8; 32], value: V) {
         if let Some(mut slot) = self.slot(key) {

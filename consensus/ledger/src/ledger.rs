@@ -8,7 +8,7 @@ use crate::live::{Live, Transfer};
 use crate::objects::{self, LiveObjects, Objects, States};
 use crate::past::{CutAccounts, Past};
 use crate::plan::{Base, Planned};
-use crate::saved::Saved;
+use crate::saved::{Extent, Saved};
 use crate::snapshot::Held;
 use crate::store::{self, Meta};
 use crate::tries::build_trie;
@@ -117,7 +117,7 @@ impl ShardLedger {
     ) -> Result<ShardLedger, LedgerError> {
         let refused = |source| LedgerError::Accounts { shard, source };
         let trie = account_trie(shard, &accounts)?;
-        let saved = Saved::default().whole(parts.epoch, accounts.len());
+        let saved = Saved::whole(&trie);
         let accounts =
             Accounts::new(accounts).map_err(|twice| refused(smt_trie::UpdateError::DuplicateKey { key: twice.0 }))?;
         let CutParts { limits, fee_account, epoch, links, history, levels, objects } = parts;
@@ -281,7 +281,7 @@ impl ShardLedger {
     }
 
     /// The store's record of the newest cut.
-    pub(crate) fn meta_write(&self, saved: Saved) -> Write {
+    pub(crate) fn meta_write(&self, saved: Extent) -> Write {
         let (history, levels) = (self.history.clone(), self.levels.clone());
         let (rules, log) = (self.objects.rules(), self.objects.parts().1);
         let ShardLedger { shard, limits, fee_account, epoch, .. } = *self;
@@ -305,7 +305,7 @@ impl ShardLedger {
     fn finish(&mut self, execution: Execution, writes: &mut Vec<Write>) -> Snapshot {
         let Execution { epoch, plan, objects, rules, transactions, .. } = execution;
         let parts = self.parts();
-        self.saved.save(epoch, &plan.accounts, &self.trie, writes);
+        self.saved.save(&plan.accounts, &self.trie, writes);
         let mut before = Vec::with_capacity(plan.accounts.len());
         for changed in plan.accounts.chunks(PREFETCH_MAX) {
             self.accounts.prefetch(changed.iter().map(|(address, _)| address));
@@ -318,14 +318,14 @@ impl ShardLedger {
         (self.epoch, self.root, self.levels) = (epoch, self.trie.root(), plan.levels);
         put_links(&mut self.outboxes, &mut self.cursors, &plan.links).expect("channels are short and without a sum");
         history::extend(&mut self.history, &transactions, writes);
-        writes.extend(plan.outgoing.iter().map(|(peer, number, credit)| store::outbox_write(*peer, *number, credit)));
+        store::write_outboxes(&plan.outgoing, writes);
         writes.extend(plan.links.iter().map(|(peer, link)| store::link_write(*peer, link)));
         let rows = self.objects.finish(epoch, objects);
-        writes.extend(rows.into_iter().map(|row| store::object_write(self.saved.side, row)));
+        writes.extend(rows.into_iter().map(|row| store::object_write(self.saved.extent.side, row)));
         if let Some(rules) = rules {
             self.objects.change_rules(rules);
         }
-        writes.push(self.meta_write(self.saved));
+        writes.push(self.meta_write(self.saved.extent));
         let changes = link_changes(&plan.links);
         self.links.extend(plan.links);
         let displaced = self.live.rebase(&self.accounts, &plan.entries);

@@ -94,34 +94,30 @@ impl Live {
         }
     }
 
-    /// Starts again from a new cut and replays what is still ahead. `passed`: the slots of that cut, ascending.
+    /// Starts again from a new cut and replays what is still ahead. `passed`: the slots of that cut.
     ///
     /// Returns the payments that fell out: those at slots that the cut passed without them. Beyond the fault bound also
     /// those that their payer can no longer fund. Cost: a few look-ups for each payment ahead.
     pub(crate) fn rebase(&mut self, cut: &Accounts, passed: &[Entry]) -> Vec<(Slot, PaymentId)> {
         self.overlay.clear();
-        // The first bytes of payers fit into the processor's cache, and nearly always decide the search.
-        let head = |slot: &Slot| slot.payer.0.first_chunk().map_or(0, |head| u64::from_be_bytes(*head));
-        let heads: Vec<u64> = passed.iter().map(|entry| head(&entry.slot)).collect();
-        let find = |slot: &Slot| {
-            let first = passed.get(heads.partition_point(|other| *other < head(slot)));
-            let search = || passed.get(passed.binary_search_by_key(slot, |entry| entry.slot).ok()?);
-            first.filter(|entry| entry.slot == *slot).or_else(search)
-        };
+        let mut joined = Table::new();
+        joined.reserve(passed.len());
+        for entry in passed {
+            if let Fate::Payment(id) = entry.fate {
+                joined.insert(id, ());
+            }
+        }
         // Credits first: in the order they were applied in, debits then find their predecessors and their funds.
         let (mut credited, mut ahead) = (take(&mut self.credited), take(&mut self.ahead));
         for (slot, transfer) in credited.drain(..) {
-            if find(&slot).is_none() && cut.get(&slot.payer).is_none_or(|account| slot.seq >= account.next_seq) {
+            if cut.get(&slot.payer).is_none_or(|account| slot.seq >= account.next_seq) {
                 self.credit(cut, slot, transfer);
             }
         }
         let mut displaced = Vec::new();
         for (slot, transfer) in ahead.drain(..) {
-            let stays = match find(&slot) {
-                Some(entry) => entry.fate == Fate::Payment(transfer.id),
-                None => self.apply(cut, slot, transfer).is_ok(),
-            };
-            if !stays {
+            // A payment whose slot the cut has passed without it cannot be applied again.
+            if !joined.contains_key(&transfer.id) && self.apply(cut, slot, transfer).is_err() {
                 displaced.push((slot, transfer.id));
             }
         }

@@ -9,6 +9,7 @@
 use crate::error::LedgerError;
 use crate::history;
 use crate::ledger::{CutParts, ShardLedger};
+use crate::saved::{Extent, Saved};
 use crate::store::{link_write, object_write, read_links, read_meta};
 use smt_consensus::archive;
 use smt_consensus::ports::{Reader, Write};
@@ -19,21 +20,14 @@ impl ShardLedger {
     /// whole state, so a node writes [`ShardLedger::bulk`] in parts instead. A cut writes its changes alone.
     #[must_use]
     pub fn writes(&self) -> Vec<Write> {
-        self.bulk().chain(self.summary()).collect()
+        self.bulk().chain(self.replacing()).collect()
     }
 
     /// The accounts and the objects' rows, made one at a time. They have no effect on a store until [`ShardLedger::replacing`] follows.
     pub fn bulk(&self) -> impl Iterator<Item = Write> {
-        let rows = self.live_objects().all();
-        let rows = rows.map(|(key, value)| object_write(self.saved.side, (key, Some(value.to_vec()))));
-        self.saved.pages(&self.trie).chain(rows)
-    }
-
-    /// Channels, history, and the meta record.
-    fn summary(&self) -> impl Iterator<Item = Write> {
-        let links = self.links.iter().map(|(peer, link)| link_write(*peer, link));
-        let peaks = self.history.peaks().map(|(height, index, peak)| history::node_write(height, index, peak));
-        links.chain(peaks).chain([self.meta_write(self.saved.whole(self.epoch, self.trie.len()))])
+        let (rows, side) = (self.live_objects().all(), self.saved.extent.side);
+        let rows = rows.map(move |(key, value)| object_write(side, (key, Some(value.to_vec()))));
+        Extent::bulk(side, &self.trie).chain(rows)
     }
 
     /// Deletes all rows on the side that the store of `shard` does not use: an old state, or a part of a fetched one.
@@ -52,15 +46,16 @@ impl ShardLedger {
     /// # Errors
     /// [`LedgerError`] if the store holds no ledger of this shard.
     pub fn move_beside(&mut self, reader: &dyn Reader) -> Result<(), LedgerError> {
-        self.saved.side = read_meta(self.shard, reader)?.saved.side.other();
+        self.saved.extent.side = read_meta(self.shard, reader)?.saved.side.other();
         Ok(())
     }
 
     /// The write set that makes this ledger the store's state, once the store has all of [`ShardLedger::bulk`].
     #[must_use]
-    pub fn replacing(&self, reader: &dyn Reader) -> Vec<Write> {
-        let old = read_meta(self.shard, reader).into_iter().flat_map(|old| old.saved.without_changes(old.epoch));
-        old.chain(self.summary()).collect()
+    pub fn replacing(&self) -> Vec<Write> {
+        let links = self.links.iter().map(|(peer, link)| link_write(*peer, link));
+        let peaks = self.history.peaks().map(|(height, index, peak)| history::node_write(height, index, peak));
+        links.chain(peaks).chain([self.meta_write(Extent::whole(self.saved.extent.side, &self.trie))]).collect()
     }
 
     /// Reads the ledger of `shard` back, live = cut. The caller compares [`ShardLedger::state_root`] with the header of
@@ -77,7 +72,7 @@ impl ShardLedger {
         if meta.history.size() != meta.epoch.0 {
             return Err(LedgerError::Record { kind: "meta", source: None });
         }
-        let accounts = meta.saved.load(meta.epoch, reader)?;
+        let (saved, accounts) = Saved::load(meta.saved, reader)?;
         let links = read_links(shard, reader)?;
         let rows = archive::rows(reader, meta.saved.side.objects(), &[], &[]);
         let objects = (meta.rules, rows.collect(), meta.log);
@@ -91,7 +86,7 @@ impl ShardLedger {
             objects,
         };
         let mut ledger = ShardLedger::from_parts(shard, accounts, parts)?;
-        ledger.saved = meta.saved;
+        ledger.saved = saved;
         Ok(ledger)
     }
 }

@@ -69,7 +69,9 @@ impl Planned {
         part(&u64::try_from(payments.len()).unwrap_or(u64::MAX).to_le_bytes());
         // In one piece, which is several times faster.
         part(payments.iter().map(|payment| payment.id.0.0).collect::<Vec<_>>().as_flattened());
-        part(&smt_types::codec::to_bytes(credits));
+        // The value names the end of each source's hash chain, and callers pass only credits that they have verified against it.
+        let counts: Vec<_> = credits.iter().map(|(source, list)| (source, list.len() as u64)).collect();
+        part(&smt_types::codec::to_bytes(&counts));
         Digest(*hasher.finalize().as_bytes())
     }
 }

@@ -1,44 +1,38 @@
-//! How accounts are stored: a *base* with all of them in pages, and the changes of each cut since then.
+//! How accounts are stored: as a log of rows, from which old rows are deleted as fast as new ones are added.
 //!
-//! A row per account would be written again with every payment of its owner. Here a cut writes one row with all its changes. Once the changes
-//! since the base are twice as many as the accounts, a new base is written. So a changed account costs at most 1.5 × 48 bytes written in the
-//! long run, and opening reads at most three times the state.
+//! A row per account would be written again with every payment of its owner, and a copy of all accounts is too large for one write set.
+//! So a cut writes one row with the accounts that it has changed, and with as many more from a *sweep*, which goes round the address space.
+//! Once the sweep has gone a full lap since a row was written, later rows contain all accounts, and that row is deleted. This is a fuzzy
+//! checkpoint, as in ARIES (Mohan et al., 1992).
+//!
+//! A changed account costs 2 × 48 bytes, whatever the size of the state. Opening reads about twice the state, and the last mention of each
+//! account counts.
 //!
 //! | column | key | value |
 //! | --- | --- | --- |
-//! | `Account` | page, u32 big endian | accounts ascending by address, 1,024 in each page but the last |
-//! | `AccountDelta` | epoch, u64 big endian | the accounts a cut changed, as they are after it, ascending; a deleted one is empty |
+//! | `Account` | number of the row, u64 big endian | the [`Cursor`] after the row, and accounts as they were then; a deleted one is empty |
 //!
-//! The meta record, part of the same write set, has base, page count and epoch, and the [`Side`] that the pages are on.
+//! The meta record, which is part of the same write set, has the [`Extent`] of the log.
 
-use crate::account::{ACCOUNT_BYTES, Account};
+use crate::account::Account;
 use crate::error::{LedgerError, read, wrong_key};
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_consensus::archive::{self, epoch_key, put};
+use smt_consensus::archive::{self, put};
 use smt_consensus::ports::{Column, Reader, Write};
 use smt_trie::Trie;
-use smt_types::{Address, Canonical, Epoch};
-use std::collections::BTreeMap;
+use smt_types::{Address, Canonical};
+use std::collections::VecDeque;
 
-/// Accounts of a page.
+/// Accounts in each row of a state that is written as a whole.
 const PAGE_ACCOUNTS: usize = 1024;
 
-/// Bytes of an account with its address.
-const ENTRY_BYTES: usize = 32 + ACCOUNT_BYTES;
+/// Least number of accounts that a cut sweeps. It bounds the number of rows in a quiet shard.
+const SWEEP_MIN: usize = 64;
 
-/// Changes are folded into a new base when they are this many times the accounts.
-const FOLD_FACTOR: usize = 2;
+/// Longest row. No cut changes nearly so many accounts.
+const ROW_BYTES_MAX: usize = 1 << 30;
 
-/// A state smaller than this counts as this large: a handful of accounts is not folded with every cut.
-const FOLD_ACCOUNTS_MIN: usize = 16;
-
-/// Epochs after which changes are folded however few they are: bounds the rows that opening reads.
-const FOLD_EPOCHS: u64 = 4096;
-
-/// Longest row of changes: every account of a large shard at once.
-const DELTA_BYTES_MAX: usize = 1 << 30;
-
-/// A store has two places for pages of accounts and rows of objects. One is in use. A fetched state is written to the other, in as many
+/// A store has two places for the rows of accounts and objects. One is in use. A fetched state is written to the other, in as many
 /// write sets as it takes, and then one small set changes sides. So a crash leaves the old state or the new one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
 pub(crate) enum Side {
@@ -61,107 +55,127 @@ impl Side {
     }
 }
 
-/// What is on disk.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
-pub(crate) struct Saved {
+/// How far the sweep has come.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+struct Cursor {
+    /// The number of complete laps.
+    lap: u64,
+    /// The first address that this lap has not passed.
+    next: Address,
+}
+
+impl Cursor {
+    /// Moves over at most `count` accounts of `trie`, but not beyond the end of the lap, and returns them.
+    fn sweep(&mut self, trie: &Trie, count: usize) -> Vec<(Address, Account)> {
+        // The trie holds what `leaf_of` has made.
+        let read = |value: &[u8]| Account::from_bytes(value, value.len()).unwrap_or_default();
+        let mut ahead = trie.current().iter_from(self.next.0).map(|(key, entry)| (Address(*key), read(entry.value)));
+        let swept = ahead.by_ref().take(count).collect();
+        *self = match ahead.next() {
+            Some((next, _)) => Cursor { next, ..*self },
+            None => Cursor { next: Address::default(), ..self.a_lap_later() },
+        };
+        swept
+    }
+
+    fn a_lap_later(self) -> Cursor {
+        Cursor { lap: self.lap.saturating_add(1), ..self }
+    }
+}
+
+/// The content of a row.
+type Row = (Cursor, Vec<(Address, Account)>);
+
+/// One lap over all accounts of `trie`.
+fn pages(trie: &Trie) -> impl Iterator<Item = Row> {
+    let mut cursor = Cursor::default();
+    std::iter::from_fn(move || {
+        let accounts = (cursor.lap == 0).then(|| cursor.sweep(trie, PAGE_ACCOUNTS))?;
+        Some((cursor, accounts))
+    })
+}
+
+/// Where the rows are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(crate) struct Extent {
     pub(crate) side: Side,
-    /// Epoch of the base.
-    base: Epoch,
-    /// Its pages.
-    pages: u32,
-    /// Accounts in the changes since.
-    changes: u64,
+    /// The number of the oldest row.
+    first: u64,
+    /// The number of the next row to be written.
+    end: u64,
+}
+
+impl Extent {
+    /// That of [`Extent::bulk`] for this trie.
+    pub(crate) fn whole(side: Side, trie: &Trie) -> Extent {
+        Extent { side, first: 0, end: trie.len().div_ceil(PAGE_ACCOUNTS).max(1) as u64 }
+    }
+
+    /// All accounts of `trie` as the rows of a new log.
+    pub(crate) fn bulk(side: Side, trie: &Trie) -> impl Iterator<Item = Write> {
+        (0u64..).zip(pages(trie)).map(move |(number, row)| put(side.accounts(), row_key(number), &row))
+    }
+}
+
+fn row_key(number: u64) -> Vec<u8> {
+    number.to_be_bytes().to_vec()
+}
+
+/// What the store holds of the accounts.
+#[derive(Clone, Debug)]
+pub(crate) struct Saved {
+    pub(crate) extent: Extent,
+    /// The cursor of each row, the oldest first.
+    cursors: VecDeque<Cursor>,
 }
 
 impl Saved {
-    /// A base of that many accounts, and no changes, on the same side.
-    pub(crate) fn whole(self, epoch: Epoch, accounts: usize) -> Saved {
-        let pages = u32::try_from(accounts.div_ceil(PAGE_ACCOUNTS)).unwrap_or(u32::MAX);
-        Saved { side: self.side, base: epoch, pages, changes: 0 }
+    /// What the store holds after [`Extent::bulk`].
+    pub(crate) fn whole(trie: &Trie) -> Saved {
+        Saved { extent: Extent::whole(Side::default(), trie), cursors: pages(trie).map(|(cursor, _)| cursor).collect() }
     }
 
-    /// All accounts of `trie` as pages.
-    pub(crate) fn pages(self, trie: &Trie) -> impl Iterator<Item = Write> {
-        // The trie holds what `leaf_of` has made.
-        let read = |value: &[u8]| Account::from_bytes(value, value.len()).unwrap_or_default();
-        let mut accounts = trie.iter().map(move |(key, entry)| (Address(*key), read(entry.value)));
-        (0u32..).map_while(move |number| {
-            let page: Vec<(Address, Account)> = accounts.by_ref().take(PAGE_ACCOUNTS).collect();
-            (!page.is_empty()).then(|| put(self.side.accounts(), number.to_be_bytes().to_vec(), &page))
-        })
+    /// Writes what a cut has changed; `trie` is the state after it.
+    pub(crate) fn save(&mut self, changed: &[(Address, Account)], trie: &Trie, writes: &mut Vec<Write>) {
+        if changed.is_empty() {
+            return;
+        }
+        let Extent { side, first, end } = &mut self.extent;
+        let mut cursor = self.cursors.back().copied().unwrap_or_default();
+        // With a slower sweep, accounts that come and go just ahead of the cursor could hold it up for ever.
+        let swept = cursor.sweep(trie, changed.len().max(SWEEP_MIN));
+        writes.push(put(side.accounts(), row_key(*end), &(cursor, [changed, &swept].concat())));
+        *end = end.saturating_add(1);
+        self.cursors.push_back(cursor);
+        while self.cursors.pop_front_if(|oldest| oldest.a_lap_later() <= cursor).is_some() {
+            writes.push(archive::delete(side.accounts(), row_key(*first)));
+            *first = first.saturating_add(1);
+        }
     }
 
-    /// Deletes the changes since the base, up to those of `epoch`.
-    pub(crate) fn without_changes(self, epoch: Epoch) -> impl Iterator<Item = Write> {
-        let epochs = self.base.0.saturating_add(1)..=epoch.0;
-        epochs.map(|epoch| archive::delete(Column::AccountDelta, epoch_key(Epoch(epoch))))
-    }
-
-    /// Writes all of `trie` as the base of `epoch`, and forgets the changes before.
-    fn fold(&mut self, epoch: Epoch, trie: &Trie, writes: &mut Vec<Write>) {
-        let (new, column) = (self.whole(epoch, trie.len()), self.side.accounts());
-        writes.extend(self.pages(trie));
-        writes.extend((new.pages..self.pages).map(|page| archive::delete(column, page.to_be_bytes().to_vec())));
-        writes.extend(self.without_changes(Epoch(epoch.0.saturating_sub(1))));
-        *self = new;
-    }
-
-    /// Writes what the cut of `epoch` has changed; `trie` is the state after it.
-    pub(crate) fn save(
-        &mut self,
-        epoch: Epoch,
-        changed: &Vec<(Address, Account)>,
-        trie: &Trie,
-        writes: &mut Vec<Write>,
-    ) {
-        let count = u64::try_from(changed.len()).unwrap_or(u64::MAX);
-        let changes = self.changes.saturating_add(count);
-        let many = trie.len().max(FOLD_ACCOUNTS_MIN).saturating_mul(FOLD_FACTOR);
-        let late = epoch.0.saturating_sub(self.base.0) >= FOLD_EPOCHS;
-        if usize::try_from(changes).unwrap_or(usize::MAX) > many || late {
-            self.fold(epoch, trie, writes);
-        } else {
-            self.changes = changes;
-            if !changed.is_empty() {
-                writes.push(put(Column::AccountDelta, epoch_key(epoch), changed));
+    /// Reads the rows back. Also returns all accounts, ascending by address.
+    pub(crate) fn load(extent: Extent, reader: &dyn Reader) -> Result<(Saved, Vec<(Address, Account)>), LedgerError> {
+        let (mut cursors, mut accounts, mut numbers) = (VecDeque::new(), Vec::new(), extent.first..extent.end);
+        for (key, value) in archive::rows(reader, extent.side.accounts(), &[], &[]) {
+            if numbers.next().map(row_key) != Some(key) {
+                return Err(wrong_key("accounts"));
             }
+            let (cursor, mut row): Row = read("accounts", &value, ROW_BYTES_MAX)?;
+            cursors.push_back(cursor);
+            accounts.append(&mut row);
         }
-    }
-
-    /// Reads all accounts at `epoch` back, ascending by address.
-    pub(crate) fn load(&self, epoch: Epoch, reader: &dyn Reader) -> Result<Vec<(Address, Account)>, LedgerError> {
-        let mut base: Vec<(Address, Account)> = Vec::new();
-        let mut expected = 0u32;
-        for (key, value) in archive::rows(reader, self.side.accounts(), &[], &[]) {
-            if key != expected.to_be_bytes() {
-                return Err(wrong_key("account page"));
-            }
-            expected = expected.saturating_add(1);
-            let max = PAGE_ACCOUNTS.saturating_mul(ENTRY_BYTES).saturating_add(4);
-            base.append(&mut read("account page", &value, max)?);
+        if !numbers.is_empty() {
+            return Err(wrong_key("accounts"));
         }
-        if expected != self.pages || !base.windows(2).all(|pair| matches!(pair, [(a, _), (b, _)] if a < b)) {
-            return Err(wrong_key("account page"));
-        }
-        let mut later: BTreeMap<Address, Account> = BTreeMap::new();
-        let mut changes = 0usize;
-        for (key, value) in archive::rows(reader, Column::AccountDelta, &[], &[]) {
-            let written = <[u8; 8]>::try_from(key.as_slice())
-                .map(u64::from_be_bytes)
-                .map_err(|_| wrong_key("account changes"))?;
-            if written <= self.base.0 || written > epoch.0 {
-                return Err(wrong_key("account changes"));
-            }
-            let changed: Vec<(Address, Account)> = read("account changes", &value, DELTA_BYTES_MAX)?;
-            changes = changes.saturating_add(changed.len());
-            later.extend(changed);
-        }
-        if u64::try_from(changes) != Ok(self.changes) {
-            return Err(wrong_key("account changes"));
-        }
-        base.retain(|(address, _)| !later.contains_key(address));
-        base.extend(later.into_iter().filter(|(address, account)| account.kept_at(address).is_some()));
-        base.sort_unstable_by_key(|(address, _)| *address);
-        Ok(base)
+        // The sort is stable, so the last mention of an account comes first, and that is the one which stays.
+        accounts.reverse();
+        accounts.sort_by_key(|(address, _)| *address);
+        accounts.dedup_by_key(|(address, _)| *address);
+        accounts.retain(|(address, account)| account.kept_at(address).is_some());
+        accounts.shrink_to_fit();
+        Ok((Saved { extent, cursors }, accounts))
     }
 }
+
+#[cfg(test)]
+mod tests;

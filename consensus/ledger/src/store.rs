@@ -2,9 +2,9 @@
 //!
 //! | column | key | value |
 //! | --- | --- | --- |
-//! | `Account`, `AccountDelta` | see `saved.rs` | all accounts, and the changes of each cut |
+//! | `Account` | see `saved.rs` | the log of accounts |
 //! | `Link` | peer: level u8, index u32 big endian | [`Link`] |
-//! | `Outbox` | destination as above, number u64 big endian | [`Credit`] |
+//! | `Outbox` | destination as above, number u64 big endian | consecutive [`Credit`]s, up to the one with that number |
 //! | `HistoryNode` | height u8, index u64 big endian | hash of that complete subtree of the history |
 //! | `Object` | object ‖ key | value |
 //! | `SecondAccount`, `SecondObject` | as `Account` and `Object` | the same on the store's other side, see `saved.rs` |
@@ -15,7 +15,7 @@
 use crate::account::Account;
 use crate::error::{LedgerError, read, wrong_key};
 use crate::link::{LINK_BYTES, Link};
-use crate::saved::{Saved, Side};
+use crate::saved::{Extent, Saved, Side};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::archive::{self, put};
 use smt_consensus::ports::{Column, Reader, Write};
@@ -29,8 +29,8 @@ use std::collections::BTreeMap;
 const META_KEY: &[u8] = b"cut";
 
 /// Longest meta record: shard 5 B, limits 37 B, fee account 33 B, epoch 8 B, history 8 B and at most 48 hashes, at most 9 levels of two entries of
-/// 40 B, and their count; what is saved of the accounts, 21 B; the rules, 2 B; the end of the log, 40 B.
-const META_BYTES_MAX: usize = 5 + 37 + 33 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 21 + 2 + 40;
+/// 40 B, and their count; what is saved of the accounts, 17 B; the rules, 2 B; the end of the log, 40 B.
+const META_BYTES_MAX: usize = 5 + 37 + 33 + 8 + 8 + 48 * 32 + 4 + 9 * 2 * 40 + 17 + 2 + 40;
 
 #[derive(BorshSerialize, BorshDeserialize)]
 pub(crate) struct Meta {
@@ -40,7 +40,7 @@ pub(crate) struct Meta {
     pub(crate) epoch: Epoch,
     pub(crate) history: History,
     pub(crate) levels: SierpinskiClock,
-    pub(crate) saved: Saved,
+    pub(crate) saved: Extent,
     pub(crate) rules: Rules,
     /// The end of the log.
     pub(crate) log: LogPoint,
@@ -66,10 +66,13 @@ pub(crate) fn link_write(peer: ShardAddress, link: &Link) -> Write {
     put(Column::Link, peer_key(peer), link)
 }
 
-pub(crate) fn outbox_write(peer: ShardAddress, number: u64, credit: &Credit) -> Write {
-    let mut key = peer_key(peer);
-    key.extend(number.to_be_bytes());
-    put(Column::Outbox, key, credit)
+/// The rows for the new credits of a cut, each given with its destination and number.
+pub(crate) fn write_outboxes(outgoing: &[(ShardAddress, u64, Credit)], writes: &mut Vec<Write>) {
+    let mut outboxes: BTreeMap<ShardAddress, Vec<_>> = BTreeMap::new();
+    for (peer, number, credit) in outgoing {
+        outboxes.entry(*peer).or_default().push((*number, credit));
+    }
+    writes.extend(outboxes.iter().flat_map(|(peer, credits)| archive::put_outbox(*peer, credits)));
 }
 
 /// The stored accounts of `shard`, ascending by address.
@@ -77,8 +80,7 @@ pub(crate) fn outbox_write(peer: ShardAddress, number: u64, credit: &Credit) -> 
 /// # Errors
 /// [`LedgerError`] for an empty store, another shard's, and damaged records.
 pub fn accounts(shard: ShardAddress, reader: &dyn Reader) -> Result<Vec<(Address, Account)>, LedgerError> {
-    let meta = read_meta(shard, reader)?;
-    meta.saved.load(meta.epoch, reader)
+    Ok(Saved::load(read_meta(shard, reader)?.saved, reader)?.1)
 }
 
 pub(crate) fn read_meta(shard: ShardAddress, reader: &dyn Reader) -> Result<Meta, LedgerError> {

@@ -64,8 +64,7 @@ pub fn outbox(
 ) -> Vec<Write> {
     let key = |number| archive::shard_number_key(destination, number);
     let first = start.count;
-    let mut writes: Vec<Write> =
-        (first..).zip(credits).map(|(number, credit)| archive::put(Column::Outbox, key(number), credit)).collect();
+    let mut writes: Vec<Write> = archive::put_outbox(destination, &Vec::from_iter((first..).zip(credits))).collect();
     writes.push(consumed(destination, start));
     if let Some(header) = shown_by {
         let (shard, epoch) = (header.header.shard, header.header.epoch);

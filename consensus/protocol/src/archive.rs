@@ -554,6 +554,20 @@ const GAP: &[u8] = b"gap";
 /// Key in [`Column::Kept`] of the position of the log in the newest fetched state.
 const FETCHED: &[u8] = b"fetched";
 
+/// Key in [`Column::Kept`] of the epoch after the newest cut that was indexed without account histories.
+const HISTORIES: &[u8] = b"histories";
+
+/// The first epoch from which on no cut has left out its rows of account histories. Earlier rows may exist, but they have gaps.
+#[must_use]
+pub fn histories_since(reader: &dyn Reader) -> Epoch {
+    get(reader, Column::Kept, HISTORIES).unwrap_or_default()
+}
+
+/// The cut of `epoch` gets no rows of account histories.
+pub(crate) fn put_without_histories(epoch: Epoch) -> Write {
+    put(Column::Kept, HISTORIES.to_vec(), &Epoch(epoch.0.saturating_add(1)))
+}
+
 /// The first epoch that is not deleted. Any record of earlier ones may be missing.
 #[must_use]
 pub fn pruned(reader: &dyn Reader) -> Epoch {
@@ -723,6 +737,38 @@ pub fn void(reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoch)>
 pub(crate) fn put_void(id: &PaymentId, (batch, index): (Digest, u16), epoch: Epoch) -> [Write; 2] {
     let by_epoch = [&epoch_key(epoch)[..], &id.0.0].concat();
     [put(Column::Void, id.0.0.to_vec(), &(batch, index, epoch)), put(Column::Voided, by_epoch, &())]
+}
+
+/// Most credits in a row of [`Column::Outbox`]. With a row for each, the store would take longer for them than the ledger does.
+const OUTBOX_ROW_CREDITS: usize = 32;
+
+/// The rows for consecutive credits to `destination`, each given with its number. A row is filed under the number of its last credit.
+pub fn put_outbox(destination: ShardAddress, credits: &[(u64, &Credit)]) -> impl Iterator<Item = Write> {
+    credits.chunks(OUTBOX_ROW_CREDITS).filter_map(move |row| {
+        let credits: Vec<&Credit> = row.iter().map(|(_, credit)| *credit).collect();
+        Some(put(Column::Outbox, shard_number_key(destination, row.last()?.0), &credits))
+    })
+}
+
+/// At most `limit` consecutive credits to `destination`, from number `first` on. Empty if that one is not stored.
+#[must_use]
+pub fn outbox(reader: &dyn Reader, destination: ShardAddress, first: u64, limit: usize) -> Vec<Credit> {
+    let (prefix, mut credits) = (shard_key(destination), Vec::new());
+    loop {
+        let (before, next) = (credits.len(), |credits: &[Credit]| first.saturating_add(credits.len() as u64));
+        let (from, missing) = (shard_number_key(destination, next(&credits)), limit.saturating_sub(before));
+        for (key, value) in reader.range(Column::Outbox, &prefix, &from, missing.div_ceil(OUTBOX_ROW_CREDITS)) {
+            // The rows of a fetched state can overlap those that were here before.
+            let row = Vec::<Credit>::from_bytes(&value, value.len()).unwrap_or_default();
+            let end = number_of(&key).map(|last| last.saturating_add(1));
+            let known = end.and_then(|end| next(&credits).saturating_add(row.len() as u64).checked_sub(end));
+            credits.extend(row.into_iter().skip(known.and_then(|known| known.try_into().ok()).unwrap_or(usize::MAX)));
+        }
+        if credits.len() >= limit || credits.len() == before {
+            credits.truncate(limit);
+            return credits;
+        }
+    }
 }
 
 /// A credit received from another shard: kept as long as the history that points to it.

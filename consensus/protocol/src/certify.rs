@@ -29,6 +29,7 @@ use crate::index::Index;
 use crate::planted::{Bug, planted};
 use crate::ports::{Known, Ledger, Reader};
 use crate::table::Table;
+use crate::verify::verified::BatchPayments;
 use smallvec::SmallVec;
 use smt_types::batch::Batch;
 use smt_types::report::BatchBits;
@@ -108,10 +109,8 @@ pub(crate) struct BatchState {
 }
 
 impl BatchState {
-    pub(crate) fn new(now: u64, batch: Batch, place: Place) -> BatchState {
-        let count = batch.header.count;
-        let ids = batch.payments.iter().map(|p| p.payment.id()).collect();
-        let slots = batch.payments.iter().map(|p| p.payment.slot()).collect();
+    pub(crate) fn new(now: u64, batch: Batch, payments: BatchPayments, place: Place) -> BatchState {
+        let (count, BatchPayments { ids, slots, .. }) = (batch.header.count, payments);
         BatchState {
             batch,
             place,

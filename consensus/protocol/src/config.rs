@@ -99,6 +99,8 @@ pub struct Params {
     pub answer_bytes: usize,
     /// Bytes of log entries that have not run, from which on a replica takes only those that a cut needs.
     pub backlog_bytes: usize,
+    /// Whether the index lists the payments of each account. The protocol never reads these rows, so replicas may differ in this.
+    pub account_histories: bool,
 }
 
 impl Default for Params {
@@ -121,6 +123,7 @@ impl Default for Params {
             ask_us: 200_000,
             answer_bytes: ANSWER_BYTES,
             backlog_bytes: 64 << 20,
+            account_histories: true,
         }
     }
 }

@@ -6,7 +6,7 @@
 
 use crate::executor::{Job, Results};
 use crate::ports::Write;
-use crate::verify::verified::{Submission, Verified};
+use crate::verify::verified::{Submission, Verified, VerifiedMessage};
 use smt_types::evidence::Evidence;
 use smt_types::header::CertifiedHeader;
 use smt_types::message::{Message, NodeId};
@@ -26,7 +26,7 @@ pub enum Input {
     /// A client's payment; its signature has been checked.
     Submit(Token, Verified<Submission>),
     /// A message from a replica; everything signed in it has been checked.
-    Message(NodeId, Verified<Message>),
+    Message(NodeId, VerifiedMessage),
     /// A client's operation on a shared object; its signature has been checked.
     Operate(Token, Verified<SignedOperation>),
     /// A client wants to read what was answered to anybody before now. It may once this is answered.

@@ -5,6 +5,8 @@
 //! the debt as paid. These writes need no order with others, so a driver may commit them later ([`is_deferrable`]). Until the store shows
 //! the debt as paid, look-ups by id are answered from memory. Paid debts are kept: by them the rows are found again when an epoch
 //! is deleted ([`crate::prune`]).
+//!
+//! The rows of payers and payees serve only account histories, so an operator may leave them out ([`Params::account_histories`](crate::Params)).
 
 use crate::archive::{self, HistoryRow};
 use crate::context::{Cx, Timer};
@@ -25,7 +27,7 @@ const SLICE_ROWS: usize = 1024;
 const PACE_US: u64 = 10_000;
 
 /// The debt of a cut as it is stored: batches; payments as (number of the batch among those, index), by slot; consumed credits as (source,
-/// first number, how many); payments of objects; the fee account and its fees.
+/// first number, how many); payments of objects; the fee account and its fees; whether it has rows for account histories.
 #[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
 struct Debt {
     batches: Vec<Digest>,
@@ -33,6 +35,7 @@ struct Debt {
     credits: Vec<(ShardAddress, u64, u64)>,
     paid: Vec<Credit>,
     fees: Option<(Address, Amount)>,
+    has_histories: bool,
 }
 
 /// A payment that joined: what its rows are made of.
@@ -86,6 +89,7 @@ pub(crate) struct Owed {
     paid: Vec<Credit>,
     /// The fee account and what it has collected.
     fees: Option<(Address, Amount)>,
+    has_histories: bool,
     by_id: Table<PaymentId, u32>,
     credited: Table<PaymentId, ()>,
     /// The rows that are not written, each with the beginning of its key; the smallest last. `None` before the first slice.
@@ -111,7 +115,7 @@ impl Owed {
         for credit in credits.iter().map(|(_, _, credit)| credit).chain(&paid) {
             credited.insert(credit.payment, ());
         }
-        Owed { epoch, batches, payments, credits, paid, fees, by_id, credited, unwritten: None }
+        Owed { epoch, batches, payments, credits, paid, fees, has_histories: true, by_id, credited, unwritten: None }
     }
 
     /// The debt as one row: open in [`Column::Unindexed`], paid in [`Column::Indexed`].
@@ -124,7 +128,8 @@ impl Owed {
             }
         }
         let payments = self.payments.iter().map(|payment| payment.position).collect();
-        let debt = Debt { batches: self.batches.clone(), payments, credits, paid: self.paid.clone(), fees: self.fees };
+        let Owed { ref batches, ref paid, fees, has_histories, .. } = *self;
+        let debt = Debt { batches: batches.clone(), payments, credits, paid: paid.clone(), fees, has_histories };
         archive::put(column, archive::epoch_key(self.epoch), &debt)
     }
 
@@ -144,7 +149,8 @@ impl Owed {
             let numbers = first..first.saturating_add(count);
             credits.extend(numbers.filter_map(|n| Some((source, n, archive::credit(reader, source, n)?))));
         }
-        Some(Owed::new(epoch, debt.batches, payments, credits, debt.paid, debt.fees))
+        let owed = Owed::new(epoch, debt.batches, payments, credits, debt.paid, debt.fees);
+        Some(Owed { has_histories: debt.has_histories, ..owed })
     }
 
     /// The batch and index of each payment of this cut.
@@ -226,7 +232,9 @@ impl Owed {
     fn rows(&self, shard: ShardAddress) -> Vec<(u64, Row)> {
         let mut rows = Vec::with_capacity(self.payments.len().saturating_mul(3));
         let mut add = |column: Column, [a, b, c, d, e, f, g, ..]: [u8; 32], row: Row| {
-            rows.push((u64::from_be_bytes([column as u8, a, b, c, d, e, f, g]), row));
+            if self.has_histories || column != Column::History {
+                rows.push((u64::from_be_bytes([column as u8, a, b, c, d, e, f, g]), row));
+            }
         };
         let mut received = 0u32..;
         for (payment, number) in self.payments.iter().zip(&mut received) {
@@ -315,6 +323,10 @@ impl Index {
     pub(crate) fn owe(&mut self, cx: &mut Cx<'_>, owed: Owed) {
         if owed.payments.is_empty() && owed.credits.is_empty() && owed.paid.is_empty() {
             return;
+        }
+        let owed = Owed { has_histories: cx.id.params.account_histories, ..owed };
+        if !owed.has_histories {
+            cx.write(archive::put_without_histories(owed.epoch));
         }
         cx.write(owed.write(Column::Unindexed));
         self.take_debt(cx, owed);

@@ -540,8 +540,11 @@ fn stored_credits(
     first: u64,
     count: u64,
 ) -> Option<Bounded<Credit, MAX_BUNDLE_CREDITS>> {
-    let key = archive::shard_number_key(peer, first);
     let limit = usize::try_from(count.saturating_sub(first)).unwrap_or(usize::MAX).min(MAX_BUNDLE_CREDITS);
+    if column == Column::Outbox {
+        return Some(Bounded::truncated(archive::outbox(reader, peer, first, limit))).filter(|found| !found.is_empty());
+    }
+    let key = archive::shard_number_key(peer, first);
     let rows = reader.range(column, &archive::shard_key(peer), &key, limit);
     rows.first().filter(|(number, _)| *number == key)?;
     Some(Bounded::truncated(

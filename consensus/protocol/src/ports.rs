@@ -75,7 +75,8 @@ pub enum Column {
     /// replica → its newest cut vote in a decided cut; of this replica, the newest it has cast.
     Seen = 23,
     /// `pruned` → first epoch not deleted; `gap`, epoch of a fetched state → epoch of the newest cut before it; `fetched` → the
-    /// position of the log in the newest such state; `held`, a replica's key → when this store first ran with that key.
+    /// position of the log in the newest such state; `held`, a replica's key → when this store first ran with that key;
+    /// `histories` → the epoch after the newest cut whose rows of `History` were left out.
     Kept = 24,
     /// (epoch big endian, header digest) → (gateway, number): batches forgotten with the cut of that epoch. (The highest
     /// epoch, header digest) → the last such epoch: a batch can return as a guest and be forgotten again.
@@ -86,9 +87,9 @@ pub enum Column {
     Voided = 27,
     /// (payer, seq big endian) → a payment that this replica has voted for, whose batch has left the window and whose slot no cut has passed.
     Lock = 28,
-    /// The ledger: page → all accounts at an earlier cut.
+    /// The ledger: number big endian → a row in the log of accounts.
     Account = 32,
-    /// The ledger: (destination, number) big endian → credit.
+    /// The ledger: (destination, number) big endian → consecutive credits, the last of which has that number.
     Outbox = 33,
     /// The ledger: peer shard → (outbox, cursor) channels at the newest cut.
     Link = 34,
@@ -100,8 +101,6 @@ pub enum Column {
     History = 37,
     /// credited payment id → (source, credit number, epoch of the consuming cut).
     Credited = 38,
-    /// The ledger: epoch big endian → the accounts a cut has changed.
-    AccountDelta = 39,
     /// epoch big endian → the payments of its cut whose rows in the three columns above are not all written.
     Unindexed = 40,
     /// payment id → (header digest, index, epoch): payments known at a slot that the cut of that epoch voided.

@@ -46,6 +46,7 @@ use crate::planted::{Bug, planted};
 use crate::ports::{Ledger, Reader};
 use crate::right_to_vote::on_met;
 use crate::timeouts::RoundTrips;
+use crate::verify::VerifiedMessage;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Message, NodeId};
@@ -168,7 +169,7 @@ impl<L: Ledger> Replica<L> {
         let (parts, mut cx) = self.split(now, reader, effects);
         match input {
             Input::Submit(token, payment) => parts.certify.on_submit(&mut cx, token, payment),
-            Input::Message(from, message) => on_message(parts, &mut cx, from, message.into_inner()),
+            Input::Message(from, message) => on_message(parts, &mut cx, from, message),
             Input::Operate(token, operation) => parts.order.on_operate(&mut cx, token, operation),
             Input::Confirm(token) => parts.order.on_confirm(&mut cx, token),
             Input::Await(position) => parts.order.on_await(&mut cx, position),
@@ -279,7 +280,8 @@ fn out_of_place(parts: &Parts, cx: &Cx<'_>, message: &Message) -> Option<Ignored
     }
 }
 
-fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Message) {
+fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: VerifiedMessage) {
+    let (message, payments) = message.into_parts();
     if from.shard == cx.me().shard {
         parts.fetcher.heard(from.replica);
     }
@@ -293,7 +295,7 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Message
     let may_go_on = match message {
         Message::Batch(batch, vote) => {
             let need = epoch.need_for(cx.id, (batch.header.gateway, batch.header.number, batch.header.digest()));
-            certify.on_batch(cx, fetcher, from, *batch, vote.map(|vote| *vote), need)
+            certify.on_batch(cx, fetcher, from, (*batch, payments), vote.map(|vote| *vote), need)
         }
         Message::Vote(vote, advice) => certify.on_vote(cx, *vote, advice.into_inner()),
         Message::Certificate(certificate) => {

@@ -1,9 +1,12 @@
-//! The gate: checks form, committee and every signature of what comes in. State machines take only [`Verified`] values, and only the gate
-//! makes these.
+//! The gate: checks the form, the committee and the signatures of what comes in. State machines take only [`Verified`] values and
+//! [`VerifiedMessage`]s, and only the gate makes these.
+//!
+//! It checks every signature, with one exception (protocol.md 3.4). If a replica of a triad has the certificate for all payments of a batch
+//! before the batch itself, then both of its peers have verified the payers. It does not verify them again, and does not vote on that batch.
 
 pub(crate) mod verified;
 
-pub use verified::{Refused, Submission, Verified};
+pub use verified::{Refused, Submission, Verified, VerifiedMessage};
 
 use crate::config::Network;
 use crate::roster::Roster;
@@ -21,6 +24,7 @@ use smt_types::{
     SignedPayment, hash,
 };
 use std::sync::Arc;
+use verified::BatchPayments;
 
 /// Checks what comes in for one replica.
 #[derive(Clone)]
@@ -31,7 +35,12 @@ pub struct Gate {
     checker: Arc<dyn Checker>,
     /// Operations whose signatures have been checked lately.
     valid: Arc<Cache<()>>,
+    /// Batches whose certificates have come lately, by header digest, each with the number of payments that a quorum has all accepted.
+    certified: Arc<Cache<u16>>,
 }
+
+/// Number of batches whose certificates a gate remembers. The batch follows its certificate at once.
+const CERTIFICATES_KNOWN: usize = 1_024;
 
 /// Number of operations that a gate remembers: some seconds' worth.
 const OPERATIONS_KNOWN: usize = 8_192;
@@ -62,6 +71,7 @@ impl Gate {
             network,
             checker,
             valid: Arc::new(Cache::new(OPERATIONS_KNOWN)),
+            certified: Arc::new(Cache::new(CERTIFICATES_KNOWN)),
         })
     }
 
@@ -129,8 +139,9 @@ impl Gate {
     ///
     /// # Errors
     /// [`Refused`] naming the first fault.
-    pub fn message(&self, from: NodeId, message: Message) -> Result<Verified<Message>, Refused> {
+    pub fn message(&self, from: NodeId, message: Message) -> Result<VerifiedMessage, Refused> {
         let (here, checker) = (self.node.shard, self.checker.as_ref());
+        let mut payments = BatchPayments::default();
         match &message {
             Message::Header(header) => self.header(header, header.header.shard == here)?,
             Message::Credits(batch) => {
@@ -140,7 +151,8 @@ impl Gate {
                 self.header(&batch.header, false)?;
             }
             Message::HandOver(hand_over) => {
-                return Ok(Verified(Message::HandOver(Box::new(self.roster.take(hand_over, checker)?))));
+                let message = Message::HandOver(Box::new(self.roster.take(hand_over, checker)?));
+                return Ok(VerifiedMessage { message, payments });
             }
             Message::Ask(_) => {}
             _ if from.shard != here => return Err(Refused::Foreign("message")),
@@ -151,10 +163,14 @@ impl Gate {
                 // A replica that is behind needs the records of closed committees. The core ignores all but those of its own.
                 let known = self.roster.of(here).ok_or(Refused::Foreign("message"))?;
                 let named = known.committees().rev().find(|committee| message.is_of(committee));
-                self.under(named.ok_or(Refused::Unknown(message.kind()))?).message(&message)?;
+                let under = self.under(named.ok_or(Refused::Unknown(message.kind()))?);
+                match &message {
+                    Message::Batch(batch, vote) => payments = under.batch(batch, vote.as_deref())?,
+                    other => under.message(other)?,
+                }
             }
         }
-        Ok(Verified(message))
+        Ok(VerifiedMessage { message, payments })
     }
 
     /// Checks the signatures of batches, their records and lists of operations as one batch, which costs less. This decides nothing: it only serves a
@@ -162,9 +178,19 @@ impl Gate {
     pub fn check_ahead<'a>(&self, messages: impl Iterator<Item = &'a Message>) {
         let Some(committee) = self.roster.newest(self.node.shard) else { return };
         let under = self.under(&committee);
+        let mut certified = Vec::new();
         let signatures = |message: &Message| match message {
-            Message::Batch(batch, vote) => under.signatures(batch, vote.as_deref()),
-            Message::Certificate(votes) => under.votes(votes),
+            Message::Batch(batch, vote) => {
+                let mut items = under.gateway_signatures(batch, vote.as_deref())?;
+                if !certified.contains(&batch.header.digest()) {
+                    items.extend(batch.payments.iter().map(|p| (p.payment.payer, p.payment.id().0, p.signature)));
+                }
+                Some(items)
+            }
+            Message::Certificate(certificate) => {
+                certified.extend(under.spares_payers(certificate).map(|_| certificate.header));
+                under.votes(certificate)
+            }
             Message::Applied(applied) => {
                 Some(vec![under.item(applied.replica, applied.digest(), applied.signature)?])
             }
@@ -200,7 +226,8 @@ impl Gate {
     }
 
     fn under<'a>(&'a self, committee: &'a Committee) -> Under<'a> {
-        Under { node: self.node, network: &self.network, committee, checker: self.checker.as_ref(), valid: &self.valid }
+        let Gate { node, network, checker, valid, certified, .. } = self;
+        Under { node: *node, network, committee, checker: checker.as_ref(), valid, certified }
     }
 }
 
@@ -211,6 +238,7 @@ struct Under<'a> {
     committee: &'a Committee,
     checker: &'a dyn Checker,
     valid: &'a Cache<()>,
+    certified: &'a Cache<u16>,
 }
 
 impl Under<'_> {
@@ -222,7 +250,7 @@ impl Under<'_> {
             | Message::Ask(_)
             | Message::Time(_)
             | Message::Chain(_) => {}
-            Message::Batch(batch, vote) => self.batch(batch, vote.as_deref())?,
+            Message::Batch(batch, vote) => drop(self.batch(batch, vote.as_deref())?),
             Message::Vote(vote, advice) => {
                 self.vote(vote)?;
                 for (_, refusal) in advice.iter() {
@@ -304,16 +332,23 @@ impl Under<'_> {
         if *committee == self.committee.digest() { Ok(()) } else { Err(Refused::Foreign(what)) }
     }
 
-    /// The gateway's own signatures of a batch and its vote, then those of payers. `None` if the gateway is no member.
-    fn signatures(&self, batch: &Batch, vote: Option<&Vote>) -> Option<Vec<Signed>> {
+    /// The gateway's own signatures of a batch and of its vote. `None` if the gateway is no member.
+    fn gateway_signatures(&self, batch: &Batch, vote: Option<&Vote>) -> Option<Vec<Signed>> {
         let mut items = vec![self.item(batch.header.gateway, batch.header.digest(), batch.signature)?];
         items.extend(vote.and_then(|vote| self.item(vote.replica, vote.digest(), vote.signature)));
-        items.extend(batch.payments.iter().map(|p| (p.payment.payer, p.payment.id().0, p.signature)));
         Some(items)
     }
 
+    /// The number of payments of a batch, if this certificate spares this replica from verifying their payers. Followers verify them all,
+    /// because they audit the committee.
+    fn spares_payers(&self, certificate: &Certificate) -> Option<u16> {
+        let (count, quorum) = (certificate.votes.first()?.bits.count(), self.committee.quorum());
+        let is_in_triad = quorum == 2 && !self.node.is_follower();
+        (is_in_triad && certificate.certified(count, quorum).is_full()).then_some(count)
+    }
+
     /// A batch and its gateway's vote. All signatures are checked together. Only if that fails is each checked alone.
-    fn batch(&self, batch: &Batch, vote: Option<&Vote>) -> Result<(), Refused> {
+    fn batch(&self, batch: &Batch, vote: Option<&Vote>) -> Result<BatchPayments, Refused> {
         let header = &batch.header;
         self.ours(&header.committee, "batch")?;
         if header.network != self.network.id || header.shard != self.node.shard {
@@ -326,10 +361,15 @@ impl Under<'_> {
         if vote.is_some_and(|vote| (vote.replica, vote.header) != (header.gateway, digest)) {
             return Err(Refused::Malformed("vote of a gateway"));
         }
-        let items = self.signatures(batch, vote).ok_or(Refused::Foreign("batch"))?;
-        let own = items.len().saturating_sub(batch.payments.len());
+        let mut items = self.gateway_signatures(batch, vote).ok_or(Refused::Foreign("batch"))?;
+        // A certificate serves only once. If the gateway sends the batch again, it wants this replica's vote.
+        let is_certified = self.certified.take(&digest.0) == Some(header.count);
+        let (own, payments) = (items.len(), BatchPayments { are_verified: !is_certified, ..BatchPayments::of(batch) });
+        if payments.are_verified {
+            items.extend(batch.payments.iter().zip(&payments.ids).map(|(p, id)| (p.payment.payer, id.0, p.signature)));
+        }
         if vote.is_none_or(|vote| vote.committee == header.committee) && self.checker.check_all(&items) {
-            return Ok(());
+            return Ok(payments);
         }
         self.one(header.gateway, digest, batch.signature, "batch")?;
         if let Some(vote) = vote {
@@ -339,7 +379,7 @@ impl Under<'_> {
         let valid = self.checker.check_each(items.get(own..).unwrap_or_default());
         let bad = valid.iter().position(|valid| !valid);
         if bad.is_none() {
-            return Ok(());
+            return Ok(payments);
         }
         let leaves: Vec<Digest> = batch.payments.iter().map(SignedPayment::leaf).collect();
         let evidence = bad.and_then(|index| {
@@ -399,7 +439,11 @@ impl Under<'_> {
         if !certificate.is_well_formed(self.committee, count) {
             return Err(Refused::Malformed("certificate"));
         }
-        self.all(&self.votes(certificate).ok_or(Refused::Foreign("certificate"))?, "certificate")
+        self.all(&self.votes(certificate).ok_or(Refused::Foreign("certificate"))?, "certificate")?;
+        if let Some(count) = self.spares_payers(certificate) {
+            self.certified.hold(&certificate.header.0, count);
+        }
+        Ok(())
     }
 
     /// The signatures in a certificate. `None` if a voter is no member.

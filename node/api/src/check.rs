@@ -61,18 +61,13 @@ pub(crate) fn check_shape(params: &str) -> Result<(), RpcError> {
 
 /// Skips the rest of a string, and refuses it if it is long and not hex.
 fn check_string(bytes: &mut std::slice::Iter<'_, u8>) -> Result<(), RpcError> {
-    let (before, mut is_plain) = (bytes.len(), true);
-    loop {
-        match bytes.find(|byte| !byte.is_ascii_alphanumeric()) {
-            None | Some(b'"') => break,
-            Some(b'\\') => {
-                is_plain = false;
-                bytes.next();
-            }
-            Some(_) => is_plain = false,
-        }
+    let text = bytes.as_slice();
+    // Only the rare long string is looked at twice. The processor cannot predict whether the next hex digit is a letter.
+    while bytes.find(|byte| matches!(byte, b'"' | b'\\')) == Some(&b'\\') {
+        bytes.next();
     }
-    if is_plain || before.saturating_sub(bytes.len()) <= TEXT_BYTES_MAX {
+    let text = text.get(..text.len().saturating_sub(bytes.len())).unwrap_or_default();
+    if text.len() <= TEXT_BYTES_MAX || text.strip_suffix(b"\"").unwrap_or(text).iter().all(u8::is_ascii_alphanumeric) {
         return Ok(());
     }
     Err(RpcError::new(ErrorKind::BadEncoding, format!("a string of more than {TEXT_BYTES_MAX} bytes must be hex")))

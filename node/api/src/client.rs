@@ -231,6 +231,14 @@ impl Client {
         }
     }
 
+    /// The text of the node's `/metrics`, unless it does not answer or a proxy hides that path.
+    #[must_use]
+    pub fn metrics(&self) -> Option<String> {
+        let request = self.agent.get(format!("{}/metrics", self.url.trim_end_matches('/')));
+        let mut response = request.config().timeout_global(Some(MARGIN)).build().call().ok()?;
+        response.body_mut().read_to_string().ok().filter(|_| response.status().is_success())
+    }
+
     fn send(&self, method: &'static str, params: &Value, login: Option<String>) -> Result<Value, ClientError> {
         let protocol = |text: String| ClientError::Protocol { url: self.url.clone(), method, text };
         let transport =

@@ -29,6 +29,9 @@ pub struct RpcConfig {
     /// Cost units per second and address; 0 for no limit. A query costs 1, a payment 10, and 50 µs of a getter 1. The
     /// time spent on an address's connections and on its subscriptions is limited too. Clients on this machine are free, except proxies.
     pub rate_per_s: u32,
+    /// Addresses or networks (`10.0.0.0/8`) of clients that are as free as those on this machine, such as load generators. This also holds
+    /// behind a proxy. Each of them can overload the node.
+    pub exempt: Vec<String>,
     /// How much unused rate a client may save up, in milliseconds.
     pub rate_burst_ms: u32,
     /// Time limit for a request's header, and for idle connections.
@@ -67,6 +70,7 @@ impl Default for RpcConfig {
             subscription_queue_max: 1_024,
             socket_calls_max: 256,
             rate_per_s: 2_000,
+            exempt: Vec::new(),
             rate_burst_ms: 5_000,
             header_timeout_ms: 30_000,
             body_timeout_ms: 15_000,

@@ -11,6 +11,7 @@
 //! | [`access`] | who may see what on a closed network |
 //! | [`subscription`] | the queue of a subscription |
 //! | [`check`], [`convert`] | check requests and convert them to the network's types |
+//! | [`values`] | arguments and answers of objects, between CBOR and JSON |
 //! | [`config`], [`memory`] | the limits of an endpoint, and its budget of memory |
 //! | [`traffic`] | counts calls and errors for `/metrics` |
 //! | [`client`], [`admin`] | a typed blocking client; the token for `admin_*` methods |
@@ -33,6 +34,7 @@ pub mod schema;
 pub mod stage;
 pub mod subscription;
 pub mod traffic;
+pub mod values;
 pub mod wire;
 
 pub use backend::{Backend, Health};

@@ -199,7 +199,7 @@ macro_rules! for_each_method {
                     "An account: its spendable balance, next seq, incoming payments, and its state in the newest cut.";
                 "smt_getAccountHistory", GetAccountHistory, get_account_history, Custom, Followers, Present,
                     schema::AccountHistory => schema::History,
-                    Read, Anyone, 5, None, &[BadAddress, WrongPrefix, Pruned, ShardUnavailable],
+                    Read, Anyone, 5, None, &[BadAddress, WrongPrefix, Pruned, NotAvailable, ShardUnavailable],
                     "An account's payments that are in a cut, in pages: newest first, or oldest first to follow an account with `after`. A payment appears a second or two after it is final. Empty for an address that has never received a payment.";
                 "smt_getTransaction", GetTransaction, get_transaction, Custom, Followers, Past,
                     schema::ById => schema::Transaction,
@@ -218,9 +218,9 @@ macro_rules! for_each_method {
                     schema::ById => schema::ReceiptReply,
                     Read, Anyone, 2, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, ShardUnavailable],
                     "The receipt of a final payment. It can be verified offline with the committee in the genesis.";
-                "smt_getPayerReceipts", GetPayerReceipts, get_payer_receipts, Live(address), Followers, Past,
+                "smt_getPayerReceipts", GetPayerReceipts, get_payer_receipts, Custom, Followers, Past,
                     schema::PayerReceiptsQuery => schema::PayerReceipts,
-                    Read, Anyone, 50, None, &[BadAddress, WrongPrefix, Pruned, NotYet, ShardUnavailable],
+                    Read, Anyone, 50, None, &[BadAddress, WrongPrefix, Pruned, NotYet, NotAvailable, ShardUnavailable],
                     "Proves what became of a payer's seqs, newest first and in pages: each has a receipt, or a proof that it is void. A wallet \
              searches them for an idempotency key that another device has used.";
                 "smt_getProof", GetProof, get_proof, Cuts(address), Followers, Past,

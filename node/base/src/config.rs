@@ -230,7 +230,7 @@ impl<S: Settings> Layered<S> {
 type IsRight = fn(&str) -> bool;
 
 /// Lists in the table `rpc` with a rule for each item. An invalid item would never match, and nobody would notice.
-const ENDPOINT_LISTS: [(&str, IsRight, &str); 3] = [
+const ENDPOINT_LISTS: [(&str, IsRight, &str); 4] = [
     (
         "rpc.allowed_hosts",
         is_host,
@@ -242,6 +242,7 @@ const ENDPOINT_LISTS: [(&str, IsRight, &str); 3] = [
         "expected origins as browsers send them, without a path or a default port, such as https://wallet.example.com, or * for all",
     ),
     ("rpc.proxies", |text| network(text).is_some(), "expected addresses or networks, such as 10.0.0.1 or 10.0.0.0/8"),
+    ("rpc.exempt", |text| network(text).is_some(), "expected addresses or networks, such as 10.0.0.1 or 10.0.0.0/8"),
 ];
 
 /// Checks the limits in the table `rpc`. A rate of 0 means no limit; every other limit must be positive.

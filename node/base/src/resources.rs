@@ -2,7 +2,9 @@
 
 use procfs_core::FromRead as _;
 use procfs_core::process::Stat;
+use std::collections::BTreeMap;
 use std::fs;
+use std::sync::{Mutex, PoisonError};
 
 /// The unit of CPU time in `/proc` on Linux is a hundredth of a second.
 const TICKS_PER_S: f64 = 100.0;
@@ -49,9 +51,91 @@ impl Process {
     }
 }
 
+/// The CPU seconds of each thread of this process. A label is the first word of the thread's name, and further threads of that name get a
+/// number: `rpc`, `rpc-2`.
+///
+/// Pools replace their threads, so a new thread continues the count of one that has ended. That keeps the labels few, and no count falls.
+pub fn thread_cpu_s() -> Vec<(String, f64)> {
+    static COUNTS: Mutex<ThreadCounts> = Mutex::new(ThreadCounts(BTreeMap::new()));
+    // The lock comes first, so that an older reading cannot follow a newer one.
+    let mut counts = COUNTS.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut running = Running::new();
+    for task in fs::read_dir("/proc/self/task").into_iter().flatten().flatten() {
+        let Ok(stat) = Stat::from_file(task.path().join("stat")) else { continue };
+        let name = stat.comm.chars().take_while(|letter| letter.is_ascii_alphanumeric() || "-_:".contains(*letter));
+        let threads = running.entry(name.collect()).or_default();
+        threads.insert((stat.starttime, stat.pid), stat.utime.saturating_add(stat.stime));
+    }
+    counts.update(running)
+}
+
+/// A thread's start time and id. The id alone may be used again.
+type Thread = (u64, i32);
+
+/// The ticks of the running threads of each name.
+type Running = BTreeMap<String, BTreeMap<Thread, u64>>;
+
+/// The counts for each name of threads, in the order of their numbers.
+#[derive(Default)]
+struct ThreadCounts(BTreeMap<String, Vec<ThreadCount>>);
+
+struct ThreadCount {
+    /// The newest thread that has had this label, and its ticks.
+    thread: Thread,
+    ticks: u64,
+    /// The ticks of those before it.
+    earlier_ticks: u64,
+}
+
+impl ThreadCounts {
+    fn update(&mut self, running: Running) -> Vec<(String, f64)> {
+        for (name, mut threads) in running {
+            let (counts, mut ended) = (self.0.entry(name).or_default(), Vec::new());
+            for count in counts.iter_mut() {
+                match threads.remove(&count.thread) {
+                    Some(ticks) => count.ticks = count.ticks.max(ticks),
+                    None => ended.push(count),
+                }
+            }
+            let mut new = threads.into_iter();
+            for (count, (thread, ticks)) in ended.into_iter().zip(&mut new) {
+                *count = ThreadCount { thread, ticks, earlier_ticks: count.earlier_ticks.saturating_add(count.ticks) };
+            }
+            counts.extend(new.map(|(thread, ticks)| ThreadCount { thread, ticks, earlier_ticks: 0 }));
+        }
+        let labelled = self.0.iter().flat_map(|(name, counts)| {
+            counts.iter().zip(1_u32..).map(move |(count, number)| {
+                let label = if number == 1 { name.clone() } else { format!("{name}-{number}") };
+                (label, count.earlier_ticks.saturating_add(count.ticks) as f64 / TICKS_PER_S)
+            })
+        });
+        labelled.collect()
+    }
+}
+
 #[cfg(test)]
 mod tests {
-    use super::size_bytes;
+    use super::*;
+
+    #[test]
+    fn a_new_thread_continues_the_count_of_one_that_has_ended() {
+        let mut counts = ThreadCounts::default();
+        let mut read = |threads: &[(i32, u64)]| {
+            let threads = threads.iter().map(|(id, ticks)| ((0, *id), *ticks)).collect();
+            let found = counts.update([("rpc".to_owned(), threads)].into());
+            found.iter().map(|(label, seconds)| format!("{label} {seconds}")).collect::<Vec<_>>()
+        };
+        assert_eq!(read(&[(1, 100), (2, 200)]), ["rpc 1", "rpc-2 2"]);
+        assert_eq!(read(&[(2, 300)]), ["rpc 1", "rpc-2 3"]);
+        assert_eq!(read(&[(2, 400), (3, 50), (4, 700)]), ["rpc 1.5", "rpc-2 4", "rpc-3 7"]);
+    }
+
+    #[test]
+    fn a_busy_thread_is_found_by_the_first_word_of_its_name() {
+        let has_worked = || thread_cpu_s().iter().any(|(label, seconds)| label == "busy" && *seconds > 0.0);
+        let thread = std::thread::Builder::new().name("busy 0.1/2".into());
+        assert!(thread.spawn(move || (0..1_000_000).any(|_| has_worked())).unwrap().join().unwrap());
+    }
 
     #[test]
     fn a_size_is_found_whatever_else_is_missing() {

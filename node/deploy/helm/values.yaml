@@ -38,6 +38,8 @@ replicas:
   # What only one replica gets, such as:
   #   ada-1: {serviceAnnotations: {external-dns.alpha.kubernetes.io/hostname: one.ada.example}, settings: {SMT_LOG: debug}}
   each: {}
+  # Addresses or networks of clients without a rate limit. For the generators below, that is the network of the cluster's pods.
+  exempt: []
   settings: {}
   storage: 70Gi
   retain: 35GiB
@@ -65,3 +67,15 @@ provers:
   # The Dockerfile's target 'prover', which holds the circuits and their proving keys.
   image: ""
   resources: {requests: {cpu: "2", memory: 4Gi}}
+
+# A load test with smt-bench; see docs/operate/capacity.md.
+generators:
+  # So many pods divide the load. Pass this only to 'helm template', as the guide shows, and never keep it in a release's values.
+  count: 0
+  # The Secret with load.key, the key that funds the load.
+  secret: ""
+  # Flags of 'smt-bench tps', such as [--rate=5000, --duration=60]. The chart sets --endpoints, --key-file, --part and --json.
+  args: []
+  # The URLs of other operators' replicas. Yours are added, and the generators need at least two of every shard.
+  endpoints: []
+  resources: {requests: {cpu: "2", memory: 2Gi}}

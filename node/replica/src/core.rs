@@ -280,7 +280,7 @@ impl Core {
         let is_news = ledger.epoch() > self.replica.decided();
         if is_news {
             self.indexer.flush()?;
-            self.disk.push(ledger.replacing(&self.disk));
+            self.disk.push(ledger.replacing());
             self.disk.push(writes);
             if let Some(failure) = self.disk.failure() {
                 return Err(failure);

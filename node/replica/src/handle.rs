@@ -86,6 +86,8 @@ pub struct ReplicaHandle {
     pub(crate) folded: Folded,
     /// Its connections to distant shards.
     pub visits: Arc<Visits>,
+    /// Whether it indexes the payments of each account.
+    pub has_histories: bool,
 }
 
 impl ReplicaHandle {

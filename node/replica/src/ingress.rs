@@ -9,7 +9,7 @@ use crate::hierarchy;
 use crate::job::{Job, Taken, Unavailable};
 use crate::peers::{Contact, Guests, PeerBook};
 use smt_base::clock::Clock;
-use smt_consensus::verify::{Refused, Verified};
+use smt_consensus::verify::{Refused, VerifiedMessage};
 use smt_gossip::{Bytes, EventReceiver, PeerId, ReplySlot, SwarmEvent, Verdict};
 use smt_types::Canonical;
 use smt_types::evidence::Evidence;
@@ -210,7 +210,7 @@ fn signatures(message: &Message) -> usize {
 async fn verify(
     handle: &ReplicaHandle,
     messages: Vec<(NodeId, Message)>,
-) -> Option<Vec<Result<Verified<Message>, Refused>>> {
+) -> Option<Vec<Result<VerifiedMessage, Refused>>> {
     let (gate, here) = (handle.gate.clone(), handle.node.shard);
     let count: usize = messages.iter().map(|(_, message)| signatures(message).max(PER_MESSAGE)).sum();
     let work = move || {

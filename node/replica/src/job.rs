@@ -5,12 +5,13 @@ use crate::payments::Checked;
 use crate::sync;
 use smt_api::{ErrorKind, RpcError};
 use smt_consensus::executor::Results;
-use smt_consensus::{Replica, Verified, Write};
+use smt_consensus::verify::VerifiedMessage;
+use smt_consensus::{Replica, Write};
 use smt_ledger::ShardLedger;
 use smt_store::disk::Disk;
 use smt_types::ReplicaIndex;
 use smt_types::evidence::Evidence;
-use smt_types::message::{Message, NodeId};
+use smt_types::message::NodeId;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 /// A query that runs on the core's thread.
@@ -19,7 +20,7 @@ pub type Question = Box<dyn FnOnce(&Replica<ShardLedger>, &Disk) + Send>;
 /// A job for the core's thread.
 pub enum Job {
     /// Verified messages of replicas. They share a commit. Several hold a permit each, so that waiting messages are bounded as jobs are.
-    Messages(Vec<(NodeId, Verified<Message>)>, Option<OwnedSemaphorePermit>),
+    Messages(Vec<(NodeId, VerifiedMessage)>, Option<OwnedSemaphorePermit>),
     /// Clients' payments, in calls.
     Submit(Vec<Checked>),
     /// Clients' operations on shared objects.

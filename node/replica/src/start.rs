@@ -229,7 +229,7 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         Err(smt_ledger::LedgerError::Empty) => {
             let (ledger, _) = ShardLedger::genesis(&from.genesis, node.shard).map_err(ledger_error)?;
             store.commit_in_parts(&mut ledger.bulk(), &|| true).map_err(store_error)?;
-            disk.push(ledger.replacing(&disk));
+            disk.push(ledger.replacing());
             disk.commit(Durability::Synced).map_err(store_error)?;
             ledger
         }
@@ -368,6 +368,7 @@ pub async fn start(
         ended,
         visits: Visits::new(node, swarm.clone(), view),
         folded: Folded::new(round_us(from.params.epoch_us)),
+        has_histories: from.params.account_histories,
     });
     let (queries, asks) = mpsc::channel(follower::WAITING_MAX);
     // Weak, because the core ends when its last handle is gone.

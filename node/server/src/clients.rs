@@ -96,7 +96,7 @@ impl Clients {
 #[derive(Clone, Debug)]
 pub(crate) struct Client {
     pub(crate) ip: IpAddr,
-    /// Clients on this machine are free, so that load tests measure the node. Local proxies are not.
+    /// Clients on this machine and those in `rpc.exempt` are free, so that load tests measure the node. Local proxies are not.
     pub(crate) is_free: bool,
     pub(crate) memory: Share,
     all: Arc<Clients>,
@@ -130,7 +130,10 @@ impl Client {
     fn check(&self, budget: Budget, tolerated: Duration) -> Result<(), RpcError> {
         let Some(wait) = self.overdraft(budget).filter(|wait| *wait >= tolerated) else { return Ok(()) };
         let ms = wait.as_millis().saturating_add(1);
-        let text = format!("too many calls from {}: try again in {ms} ms", self.ip);
+        let text = format!(
+            "too many calls from {}: try again in {ms} ms. The node's operator can raise rpc.rate_per_s, or add the address to rpc.exempt",
+            self.ip
+        );
         Err(RpcError::new(ErrorKind::RateLimited, text).with("retry_after_ms", ms))
     }
 

@@ -136,6 +136,34 @@ impl Forwarder {
         self.ask_replicas(shard, request, |answer| serde_json::from_slice(&answer.outcome).ok()).await?
     }
 
+    /// The same for a query about the past, of which replicas keep different parts. It asks until a reply misses nothing, and otherwise
+    /// returns the one that reaches furthest back. `missed` gives the number of early epochs that a reply leaves out.
+    pub(crate) async fn ask_for_longest_past<R: DeserializeOwned>(
+        &self,
+        shard: ShardAddress,
+        request: &Request,
+        missed: impl Fn(&R) -> u64,
+    ) -> Result<R, RpcError> {
+        let is_not_kept =
+            |outcome: &Result<R, RpcError>| matches!(outcome, Err(error) if error.kind == ErrorKind::NotAvailable);
+        let rank = |outcome: &Result<R, RpcError>| match outcome {
+            Ok(reply) => (missed(reply), false),
+            Err(error) if error.kind == ErrorKind::Pruned || is_not_kept(outcome) => (u64::MAX, is_not_kept(outcome)),
+            Err(_) => (0, false),
+        };
+        let mut outcomes = Vec::new();
+        let take = |answer: &Answer| {
+            outcomes.push(serde_json::from_slice(&answer.outcome).ok()?);
+            outcomes.last().filter(|outcome| rank(outcome).0 == 0).map(drop)
+        };
+        let unanswered = self.ask_replicas(shard, request, take).await.err();
+        // A replica that has not answered may keep what the others lack, and then the client should try again.
+        let others = self.committee(shard)?.0.saturating_sub(self.node.is_replica_of(shard).into());
+        let have_all_answered = outcomes.len() >= others;
+        let best = outcomes.into_iter().filter(|outcome| have_all_answered || !is_not_kept(outcome)).min_by_key(rank);
+        best.or(unanswered.map(Err)).expect("the search has ended with an answer or with an error")
+    }
+
     /// The same for a call that one replica may refuse while another accepts it. So a refusal counts only once all that have the call agree.
     pub(crate) async fn offer<R: DeserializeOwned>(
         &self,

@@ -124,6 +124,8 @@ pub struct Sample {
     pub uptime_s: f64,
     /// The process.
     pub process: Process,
+    /// CPU seconds of each of its threads.
+    pub threads: Vec<(String, f64)>,
     /// The endpoint.
     pub traffic: TrafficSample,
 }
@@ -316,7 +318,7 @@ metrics! {
         |s| one(s.time_ahead_s);
     Gauge "smt_rpc_connections": "Open connections of clients", |s| count(s.traffic.connections);
     Gauge "smt_rpc_held_bytes": "Memory held for running requests and unsent replies and events; at most `memory_bytes_max`", |s| count(s.traffic.held);
-    Counter "smt_rpc_charged_seconds_total": "CPU time that the rate limit has charged to clients; those on this machine are free", |s| one(s.traffic.charged.as_secs_f64());
+    Counter "smt_rpc_charged_seconds_total": "CPU time that the rate limit has charged to clients; those on this machine and in `rpc.exempt` are free", |s| one(s.traffic.charged.as_secs_f64());
     Gauge "smt_forwarded_held_bytes": "Memory held for calls that other nodes have forwarded, and for their answers; at most 288 MiB for replicas and as much for followers",
         |s| count(s.forwarded_bytes);
     Gauge "smt_getters_waiting": "Getters, trials and replays that wait for a thread; at most 8,192", |s| count(s.getters_waiting);
@@ -325,6 +327,8 @@ metrics! {
     Counter "smt_rpc_calls_total" by "method": "Calls of clients", |s| counts(&s.traffic.calls);
     Counter "smt_rpc_errors_total" by "kind": "Calls that failed, by kind of error", |s| counts(&s.traffic.errors);
     Gauge "smt_uptime_seconds": "Time since the start of the process", |s| one(s.uptime_s);
+    Counter "smt_thread_cpu_seconds_total" by "thread": "User and system time of each thread, such as `core`, `programs` and `index`. Further threads of one name have a number: `rpc`, `rpc-2`. At a rate near 1, that thread limits the node",
+        |s| s.threads.clone();
     Counter "process_cpu_seconds_total": "User and system time of the process", |s| known(s.process.cpu_s);
     Gauge "process_resident_memory_bytes": "Memory of the process", |s| known(s.process.resident_bytes.map(float));
     Gauge "process_open_fds": "Open files and sockets", |s| known(s.process.open_fds.map(float));

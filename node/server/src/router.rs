@@ -153,6 +153,21 @@ impl Router {
         }
     }
 
+    /// The same for a method that reads account histories, which only some nodes may keep. `missed` is as in
+    /// [`Forwarder::ask_for_longest_past`].
+    async fn answer_from_histories<M: Local>(
+        &self,
+        shard: ShardAddress,
+        knows: Knows,
+        params: M::Params,
+        missed: impl Fn(&M::Reply) -> u64,
+    ) -> Result<M::Reply, RpcError> {
+        if knows(&self.node, shard) && self.node.handle.has_histories {
+            return self.answer_here::<M>(params).await;
+        }
+        self.forwarder.ask_for_longest_past(shard, &Request::of::<M>(&params), missed).await
+    }
+
     async fn submit_transactions(&self, params: schema::SubmitTransactions) -> Result<schema::SubmittedAll, RpcError> {
         if self.node.level() == 0 {
             // All payments belong to this shard. In larger networks, some may belong to shards with free queues.
@@ -200,7 +215,13 @@ impl Router {
     /// Also notes the shards of the listed payments, which the client may look up next.
     async fn get_account_history(&self, params: schema::AccountHistory) -> Result<schema::History, RpcError> {
         let shard = self.node.home(&params.address)?;
-        let history = self.answer_in::<methods::GetAccountHistory>(shard, CUTS, params).await?;
+        // Only a page at the oldest end of a history can leave out payments. Other pages fail with `pruned` instead.
+        let (is_forwards, is_from_start) = (params.after.is_some(), params.after.as_deref() == Some(""));
+        let missed = |page: &schema::History| {
+            let is_oldest = if is_forwards { is_from_start } else { page.next.is_none() };
+            page.first_epoch.filter(|_| is_oldest).map_or(0, |first| first.0)
+        };
+        let history = self.answer_from_histories::<methods::GetAccountHistory>(shard, CUTS, params, missed).await?;
         for entry in &history.entries {
             let payer = self.node.home(&entry.counterparty).ok().filter(|_| entry.direction == schema::Direction::In);
             self.forwarder.homes.note(&entry.id.0, payer.unwrap_or(shard));
@@ -392,6 +413,7 @@ implement!(Routed::call(router, params) {
     GetOutcome => context::within(params.timeout(), router.get_outcome(params)),
     GetAccount => router.get_account(params),
     GetAccountHistory => router.get_account_history(params),
+    GetPayerReceipts => router.answer_from_histories::<Self>(router.node.home(&params.address)?, LIVE, params, |_| 0),
     GetTransaction => router.lookup.find_with_credit(params.id, Search::EveryReplica),
     GetOperation => {
         let home = params.object.as_ref().map(|object| router.node.home(object)).transpose()?;

@@ -288,7 +288,7 @@ impl ImportCommand {
         Store::create(state, &context, &start::identity(genesis_hash, node), |store| {
             store.commit_in_parts(&mut snapshot.bulk(), &|| true)?;
             let mut disk = Disk::new(store);
-            disk.push(snapshot.ledger.replacing(&disk));
+            disk.push(snapshot.ledger.replacing());
             disk.push(snapshot.writes(node.replica, Epoch(0)));
             disk.commit(Durability::Synced)
         })?;

@@ -1,7 +1,7 @@
 //! The entries of an object's state, for people. `sdk/object/src/table` documents the keys of tables.
 
-use super::values;
 use ciborium::Value;
+use smt_api::values;
 use smt_ledger::objects::{Description, Field, FieldKind, INDEX, MAX_KEY_BYTES, Named, Plain, Type};
 use smt_types::address::Hrp;
 

@@ -3,10 +3,10 @@
 use super::cli::{Logs, Replay, State, Watch};
 use super::entries::{Place, within};
 use super::session::{Known, Session, method, usage};
-use super::values::{self, shortened, text};
 use serde_json::{Value, json};
 use smt_api::methods;
 use smt_api::schema::{AnswerEvent, ObjectStateQuery, OperationRecord, OperationsQuery, Origin, ReplayQuery, Touched};
+use smt_api::values::{self, shortened, text};
 use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_base::output::{self, Failure, Report, one_line, say};
 use smt_client::blocking::block_on;

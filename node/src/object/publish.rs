@@ -9,8 +9,8 @@ use super::program::description_of;
 use super::purchase::{Supplies, provide, units};
 use super::registry::{CALLS, bytes, call, check_owner};
 use super::session::{Known, Session, usage};
-use super::values;
 use serde_json::json;
+use smt_api::values;
 use smt_base::durable;
 use smt_base::output::{Exit, Failure, Report, one_line, say};
 use smt_ledger::objects::{

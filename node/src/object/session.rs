@@ -1,12 +1,12 @@
 //! A node, and the objects that it shows.
 
 use super::cli::Signer;
-use super::values;
 use crate::wallet::choice::Choice;
 use crate::wallet::commands::contact;
 use serde_json::Value;
 use smt_api::error::ErrorKind;
 use smt_api::schema::{ByAddress, GasInfo, NodeInfo, ObjectInfo, ObjectQuery, QuotaInfo, ReadMode, ReadObject};
+use smt_api::values;
 use smt_api::wire::{AddressText, HexBytes};
 use smt_api::{convert, methods};
 use smt_base::output::{Exit, Failure, one_line};

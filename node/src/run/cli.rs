@@ -23,7 +23,7 @@ use serde_json::json;
 use smt_api::admin::Admin;
 use smt_base::output;
 use smt_consensus::topology::{adjacent, district};
-use smt_consensus::{Network, Roster};
+use smt_consensus::{Network, Params, Roster};
 use smt_gossip::{Multiaddr, PeerAddr, PeerId};
 use smt_replica::seat::Approvals;
 use smt_server::faucet::{Faucet, Purse};
@@ -451,7 +451,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         network: network.clone(),
         genesis: view.genesis.clone(),
         genesis_hash,
-        params: params(view.genesis.epoch_ms),
+        params: Params { account_histories: settings.account_histories, ..params(view.genesis.epoch_ms) },
         listen: addresses.listen.clone(),
         loopback,
         peer_book,

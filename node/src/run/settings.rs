@@ -44,6 +44,8 @@ pub struct RunSettings {
     pub retain_epochs: u64,
     /// Keep about this many bytes of history, but at least 64 epochs; 0 sets no limit.
     pub retain_bytes: u64,
+    /// Index the payments of each account. Without that, a node takes less CPU time and disk, and forwards such queries to a replica.
+    pub account_histories: bool,
     /// Pause when fewer MiB of disk space are free.
     pub disk_reserve_mib: u32,
     /// The newest wire version to use.
@@ -85,6 +87,7 @@ impl Default for RunSettings {
             listen: None,
             retain_epochs: 0,
             retain_bytes: 0,
+            account_histories: true,
             disk_reserve_mib: DISK_RESERVE_MIB,
             wire_version_max: PROTOCOL_VERSION,
             circuits: None,

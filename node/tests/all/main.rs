@@ -52,6 +52,7 @@ mod network_forwarding;
 mod network_gas;
 mod network_guests;
 mod network_hierarchy;
+mod network_histories;
 mod network_join;
 mod network_large;
 mod network_login;

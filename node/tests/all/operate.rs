@@ -54,6 +54,9 @@ fn a_running_replica_shows_how_it_does_and_takes_orders_with_its_token_alone() {
     {
         assert!(values[name] > 0.0, "{name} in {values:#?}");
     }
+    for thread in ["core", "programs", "index", "rpc"] {
+        assert!(values.contains_key(&format!("smt_thread_cpu_seconds_total{{thread=\"{thread}\"}}")), "{values:#?}");
+    }
     let peers = values.iter().filter(|(name, _)| name.starts_with("smt_peer_connected"));
     assert_eq!(peers.map(|(_, value)| *value).collect::<Vec<_>>(), [1.0, 1.0]);
 

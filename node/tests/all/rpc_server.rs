@@ -669,6 +669,33 @@ async fn behind_a_proxy_limits_are_each_clients_own() {
     assert_eq!(slow, (200, None));
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_exempt_client_has_no_rate_limit_and_no_other_privilege() {
+    let exempt = vec!["192.0.2.0/28".into(), "127.0.0.1".into()];
+    let (server, _backend) = start(limited(RpcConfig { rate_per_s: 1, rate_burst_ms: 1_000, exempt, ..patient() }));
+    let ask = |forwarded: &str, method: &str, params: Value| -> Value {
+        let header = if forwarded.is_empty() { String::new() } else { format!("x-forwarded-for: {forwarded}\r\n") };
+        let body = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params }).to_string();
+        let request = request("POST", "/", &format!("host: localhost\r\n{header}"), body.as_bytes());
+        serde_json::from_str(&raw(server.local_addr(), &request).1).unwrap()
+    };
+    for (case, forwarded, is_exempt) in [
+        ("behind a proxy", "192.0.2.1", true),
+        ("in the proxies' network, and calling directly", "", true),
+        ("outside the exempt network", "192.0.2.16", false),
+        ("naming an exempt address itself", "192.0.2.1, 192.0.2.17", false),
+        ("unknown to an exempt proxy", "192.0.2.1, unknown", false),
+    ] {
+        // The first call uses up a client's allowance for hours.
+        let [first, second] =
+            [(); 2].map(|()| ask(forwarded, "smt_submitTransactions", json!({"payments": vec!["00"; 1_000]})));
+        assert!(first.get("error").is_none() && second.get("error").is_none() == is_exempt, "{case}: {second}");
+        let message = second["error"]["message"].as_str().unwrap_or_default();
+        assert!(is_exempt || message.contains("rpc.rate_per_s") && message.contains("rpc.exempt"), "{message}");
+    }
+    assert_eq!(kind(&ask("192.0.2.1", "admin_setLogLevel", json!({"filter": "warn"}))), ErrorKind::Unauthorized);
+}
+
 /// Bytes that the endpoint holds for clients.
 fn held(addr: SocketAddr) -> usize {
     let (_, text) = raw(addr, &request("GET", "/metrics", "host: localhost\r\n", b""));

@@ -149,6 +149,7 @@ fn wrong_values_are_named_with_their_layer_and_the_rule() {
         ("rpc = 3", &[], ["rpc is", "file DIR/dev.toml"]),
         ("", &[("SMT_RPC_ALLOWED_HOSTS", "node.test:8443")], ["rpc.allowed_hosts is \"node.test:8443\"", "every port"]),
         ("[rpc]\nallowed_origins = [\"https://a.test/\"]", &[], ["rpc.allowed_origins is", "without a path"]),
+        ("[rpc]\nexempt = [\"10.0.0.0/33\"]", &[], ["rpc.exempt is \"10.0.0.0/33\"", "10.0.0.0/8"]),
         ("[rpc]\nproxies = [\"nginx\"]", &[], ["rpc.proxies is \"nginx\"", "10.0.0.0/8"]),
         ("[rpc]\nping_ms = 0", &[], ["rpc.ping_ms is 0 in file DIR/dev.toml", "1 or more"]),
         ("", &[("SMT_EPOCH_MS", "1")], ["epoch_ms is 1 in environment SMT_EPOCH_MS", "100 to 60000"]),

@@ -1,4 +1,4 @@
-//! Runs the pages "Found a testnet" and "Join a testnet", each person in a shell and a home folder of their own.
+//! Runs the pages "Found a testnet", "Join a testnet" and "Measure a network's capacity", each person in a shell and a home folder of their own.
 //!
 //! `who$ command` is a command of that founder, or of `each`, and `$ command` one of the stranger. A block of `toml` is the coordinator's file.
 //!
@@ -24,6 +24,7 @@ use tempfile::TempDir;
 
 const FOUND: &str = include_str!("../../../docs/operate/found-a-testnet.md");
 const JOIN: &str = include_str!("../../../docs/operate/join.md");
+const CAPACITY: &str = include_str!("../../../docs/operate/capacity.md");
 
 /// Lines of a page that fit on one screen.
 const SCREEN: usize = 45;
@@ -232,4 +233,65 @@ fn four_operators_found_a_testnet_and_a_stranger_uses_it() {
 
     let everybody: Vec<&Person> = founders.iter().chain([&stranger]).collect();
     founders.iter().for_each(|founder| check_secrets_stay(founder, &everybody));
+}
+
+/// The page's load and thresholds are for real machines, while this one runs all twelve replicas.
+const SMALLER: [(&str, &str); 4] = [
+    ("--accounts 1000", "--accounts 60 --give-up 60"),
+    ("--rate 100 --duration 20", "--rate 5 --duration 2 --warm-up 0"),
+    ("--rate 200", "--rate 10 --warm-up 0"),
+    ("rate>=190,p99<=500", "rate>=1,p99<=60000"),
+];
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn an_operator_measures_a_testnet_with_two_generators() {
+    let _turn = turn();
+    let mut commands = CAPACITY.lines().filter_map(|line| line.split_once("$ ").filter(|(who, _)| !who.contains(' ')));
+    let (_, exempt) = commands.next().unwrap();
+    let mut founders = ["ada", "bob", "eve", "joe"].map(Person::new);
+    for founder in &mut founders {
+        // As clients of a proxy, the generators would have a rate limit, and this one would allow no run.
+        founder.run("export SMT_RPC_PROXIES=127.0.0.1 SMT_RPC_RATE_PER_S=1; generators=127.0.0.0/28 host=localhost");
+        founder.run(exempt);
+    }
+    let rpc = format!("127.0.0.1:{}", reserve_ports(1));
+    let hash = found(&mut founders, &rpc, of_coordinator());
+    let book = AddressBook::read(&founders[0].path("net/network.toml")).unwrap();
+    let listed = book.places.iter().filter(|(node, _)| node.replica.0 >= 2);
+    let replicas: Vec<String> = listed.map(|(_, place)| format!("http://localhost:{}", place.rpc.port())).collect();
+    let url = format!("http://{rpc}");
+    replicas.iter().chain([&url]).for_each(|url| probe::wait_ready(url, LONG).unwrap());
+
+    let [mut one, mut two] = ["one", "two"].map(Person::new);
+    for machine in [&mut one, &mut two] {
+        machine.run(&format!("url={url} hash={hash} replicas='{}'", replicas.join(" ")));
+        machine.run("(umask 077; echo 'correct horse battery' >pass); export SMT_PASSPHRASE_FILE=pass");
+    }
+    let mut outputs = String::new();
+    for (who, command) in commands {
+        let command = SMALLER.iter().fold(command.to_owned(), |command, (from, to)| command.replace(from, to));
+        if command.contains("--part 1/2") {
+            fs::copy(one.path("load.key"), two.path("load.key")).unwrap();
+            one.run(&format!("{command} &"));
+            continue;
+        }
+        outputs += &if who == "one" { one.run(&command) } else { two.run(&command) };
+        if command.contains("--part 2/2") {
+            one.run("wait $!");
+            fs::copy(two.path("2.json"), one.path("2.json")).unwrap();
+        }
+    }
+    assert!(outputs.contains("180 of 180 accounts need money") && outputs.contains("90 of 90 accounts need money"));
+    assert!(!outputs.contains("rate_limited") && !outputs.contains("returned 0 ") && one.path("report.html").exists());
+
+    let mut code_of = |flags: &str| value(&one.run(&format!("smt-bench merge {flags}; echo exit: $?")), "exit:");
+    assert_eq!(code_of("1.json 2.json --json all.json"), "0");
+    assert_eq!(code_of("1.json 2.json --require 'rate>=1000'"), "99");
+    assert_eq!(code_of("1.json 2.json --require 'p99<0.01'"), "99");
+    assert_eq!([code_of("1.json"), code_of("1.json 1.json")], ["1", "1"]);
+    let all: serde_json::Value = serde_json::from_slice(&fs::read(one.path("all.json")).unwrap()).unwrap();
+    // Ten payments a second for 20 seconds in each of three shards.
+    assert!(all["counts"]["final"] == 600 && all["latency_ms"]["certified"]["count"] == 600, "{all}");
+    assert_eq!(all["checks"]["balances"]["verdict"], "pass");
 }

@@ -2,12 +2,12 @@
 
   scripts/test deployments PROGRAM [image] [compose] [systemd] [helm] [--circuits DIR] [--work DIR]
 
-  PROGRAM         the smt-node to deploy, such as target/release/smt-node. Or the folder with the files of a release, whose image and
-                  Debian package are then used
+  PROGRAM         the smt-node to deploy, such as target/release/smt-node, with smt-bench beside it. Or the folder with the files of a
+                  release, whose image and Debian package are then used
   image           three containers of the image, started as the guide says
   compose         compose.yml with compose.tls.yml; all payments go through the proxy
   systemd         three instances of the unit, under a systemd that runs in a container
-  helm            the chart, with nine replicas, a follower and the faucet
+  helm            the chart, with nine replicas, a follower and the faucet, and then a load test by its Job of two generators
   --circuits DIR  also runs the chart's prover until a payment is proven, which takes some minutes. DIR has the files of
                   'scripts/generate circuits --instance step-3-3-2'
   --work DIR      for images (2 GB, kept for the next run) and logs (default: target/deployments). Keep its path short, since it has sockets
@@ -46,8 +46,10 @@ import time
 import tomllib
 from pathlib import Path
 
-from .containers import DEPLOY, PATIENCE, build_image, build_stand_in, check, clear_podman, load_image, only, say, set_up_podman, until
-from .launcher import HOST, ROOT, Failed, Process, attempt, environment, exit_on_signals, reply, request, reserve_ports, run, smt
+from .containers import (
+    DEPLOY, PATIENCE, SUBNETS, build_image, build_stand_in, check, clear_podman, load_image, only, say, set_up_podman, until,
+)
+from .launcher import HOST, ROOT, Failed, Process, attempt, environment, exit_on_signals, metrics, reply, request, reserve_ports, run, smt
 
 IMAGE = "localhost/smt-node:trial"
 
@@ -409,7 +411,7 @@ class Helm(Containers):
                     "--service-account-key-file", folder / "accounts.pem", "--service-account-signing-key-file", folder / "accounts.pem")
         until("the API server is ready", lambda: self.kubectl("get", "--raw", "/readyz"))
         self.daemon("kube-controller-manager", "--kubeconfig", folder / "kubeconfig", "--leader-elect=false", "--secure-port", 0,
-                    "--controllers", "statefulset,deployment,replicaset,disruption,serviceaccount")
+                    "--controllers", "statefulset,deployment,replicaset,job,disruption,serviceaccount")
         self.kubectl("create", "namespace", "trial")
         self.kubectl("label", "namespace", "trial", "pod-security.kubernetes.io/enforce=restricted")
         until("the controllers run", lambda: self.objects("serviceaccounts"))
@@ -437,7 +439,7 @@ class Helm(Containers):
         run("helm", "lint", "--strict", DEPLOY / "helm")
         run("helm", "install", "smt", DEPLOY / "helm", "--set-file", f"addressBook={self.folder}/net/network.toml",
             "--set-file", "genesis=/dev/stdin", "--set", f"image={IMAGE},replicas.operator=ada,followers.count=1,faucet.secret=faucet",
-            *values, input=run("base64", self.folder / "net/genesis.bin"))
+            "--set", f"replicas.exempt={{{SUBNETS}}}", *values, input=run("base64", self.folder / "net/genesis.bin"))
         self.pods = [f"{name}-0" for name in self.objects("statefulsets,deployments")]
         run("podman", "network", "create", "trial")
         self.permit_first_starts()
@@ -451,18 +453,41 @@ class Helm(Containers):
     def permit_first_starts(self):
         """Creates the chart's Jobs as the guide says, and runs their pods."""
         check(not self.objects("jobs"), "the release has a Job that nobody has asked for")
-        values, names = run("helm", "get", "values", "smt", "-o", "yaml"), ",".join(self.replicas)
-        jobs = run("helm", "template", "smt", DEPLOY / "helm", "-f", "-", "--set", f"replicas.firstStart={{{names}}}",
-                   "--show-only", "templates/first-start.yaml", input=values)
-        self.kubectl("create", "-f", "-", input=jobs)
+        self.create_jobs("first-start", f"replicas.firstStart={{{','.join(self.replicas)}}}")
         for name, job in self.objects("jobs").items():
             spec = job["spec"]["template"]["spec"]
             for volume in spec["volumes"]:
-                self.provide(volume, {})
+                self.provide(volume, {}, name)
             pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
             run("podman", "kube", "play", "--network", "trial", "-", input=json.dumps(pod))
             check(run("podman", "wait", f"{name}-init") == "0", f"the Job {name} has failed")
             run("podman", "pod", "rm", "--force", name)
+        self.kubectl("delete", "jobs", "--all")
+
+    def create_jobs(self, template, more_values):
+        values = run("helm", "get", "values", "smt", "-o", "yaml")
+        jobs = run("helm", "template", "smt", DEPLOY / "helm", "-f", "-", "--set", more_values, "--show-only", f"templates/{template}.yaml",
+                   input=values)
+        self.kubectl("create", "-f", "-", input=jobs)
+
+    def run_generators(self):
+        """Runs a load test as the guide says, with the payer's key."""
+        def charged():
+            return sum(metrics(f"http://{self.address(name)}")["smt_rpc_charged_seconds_total"] for name in self.replicas)
+
+        self.kubectl("create", "secret", "generic", "load", "--from-file", f"load.key={self.folder}/payer.key")
+        before = charged()
+        self.create_jobs("generators", "generators.count=2,generators.secret=load,"
+                         "generators.args={--accounts=200,--rate=50,--cross-share=0.5,--warm-up=1,--duration=5}")
+        pods = until("the Job has two pods", lambda: len(pods := [pod for pod in self.objects("pods") if "generators" in pod]) == 2 and pods)
+        self.play(*pods)
+        parts = [self.folder / f"{pod}.json" for pod in pods]
+        for pod, part in zip(pods, parts):
+            check(run("podman", "wait", f"{pod}-generator") == "0", f"the generator {pod} has failed")
+            part.write_text("".join(re.findall(r"(?m)^\{.*", run("podman", "logs", f"{pod}-generator"))))
+        run(self.work / "program/bin/smt-bench", "merge", *parts, "--require", "rate>=40")
+        check(charged() == before, "the replicas have charged the generators, which are exempt")
+        say("two generators of the Job have measured the network without a rate limit, and their results are merged")
 
     def named_pods(self):
         """The API server's pods. That of a Deployment has a random name, so it is listed as that of a StatefulSet would be."""
@@ -475,19 +500,26 @@ class Helm(Containers):
         for name in names:
             spec, labels = pods[name]["spec"], pods[name]["metadata"]["labels"]
             for volume in spec.get("volumes", []):
-                self.provide(volume, mounted)
+                self.provide(volume, mounted, name)
             for container in spec["containers"]:
                 # Podman would publish the ports on this machine, and probe with a curl in the image.
                 for field in ("ports", "startupProbe", "livenessProbe", "readinessProbe"):
                     container.pop(field, None)
+                # Podman cannot look up the pod's own fields, such as its index in a Job.
+                for variable in container.get("env", []):
+                    if source := variable.pop("valueFrom", None):
+                        kind, key = re.fullmatch(r"metadata\.(\w+)\['(.*)'\]", source["fieldRef"]["fieldPath"]).groups()
+                        variable["value"] = pods[name]["metadata"][kind][key]
             aliases = [f"alias={service}" for service, item in services.items() if item["spec"]["selector"].items() <= labels.items()]
             pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
             run("podman", "kube", "play", "--network", f"trial:{','.join(aliases or [f'alias={name}'])}", "-", input=json.dumps(pod))
 
-    def provide(self, volume, mounted):
+    def provide(self, volume, mounted, pod):
         """Replaces a volume with a folder that has the owner and modes which fsGroup gives it."""
         if claim := volume.pop("persistentVolumeClaim", None):
             name, mode, files = claim["claimName"], None, {}
+        elif volume.pop("emptyDir", None) is not None:
+            name, mode, files = f"{pod}-{volume['name']}", None, {}
         else:
             source = volume.pop("secret", None) or volume.pop("configMap")
             name, mode = source.get("secretName") or source["name"], source["defaultMode"]
@@ -553,6 +585,7 @@ class Helm(Containers):
 
     def exercise(self):
         super().exercise()
+        self.run_generators()
         if self.options.circuits:
             os.kill(int(inspect("smt-prover-root-0-prover", "{{.State.Pid}}")), signal.SIGKILL)
             self.pay(1_000_000, "--wait", "proven", "--timeout", 6 * PATIENCE)
@@ -598,7 +631,9 @@ def prepare(work, program):
         set_up_podman(work)
         run("podman", "tag", load_image(program), IMAGE)
     else:
+        check(program.with_name("smt-bench").exists(), f"the image also has smt-bench, but there is none beside {program}; build both")
         shutil.copy2(program, prefix / "bin/smt-node")
+        shutil.copy2(program.with_name("smt-bench"), prefix / "bin")
         # The program needs the libraries of the system that has compiled it.
         set_up_podman(work, platform.freedesktop_os_release()["VERSION_CODENAME"])
         build_image(prefix, IMAGE)

@@ -6,6 +6,7 @@
   contents  every file is there and has its checksum, the program accepts its circuits, and --version names the commit (default: HEAD)
   archive   from unpacking it: a payment and a shared object's call within one minute, and a verified proof within ten
   old-cpu   payment, call and a restart on an emulated processor without AVX and SSE 4, which also verifies the proof of 'archive'
+  bench     two of the archive's load generators measure a named network from one key, and their results are merged
   deb       installs the package, pays and calls, and purges it, which has to leave keys and stores alone
   image     loads the image, pays and calls
   services  the test 'deployments' with the image and with the package's unit: payments across kills and restarts
@@ -144,19 +145,33 @@ def old_cpu(options):
     machine.verify_proof()
 
 
+def bench(options):
+    machine = Machine(options, "bench")
+    machine.unpack()
+    machine.start_network("--shards 1 --prove=false")
+    machine.shell("umask 077; echo " + machine.printed(r"dev0 .* seed (\w+)") + " >load.key")
+    genesis = machine.printed(r"(?m)^genesis +(\w+)")
+    machine.shell(f"smt-node network add trial http://127.0.0.1:{{9100..9102}} --genesis-hash {genesis}")
+    load = "smt-bench tps --network trial --key-file load.key --accounts 200 --rate 100 --warm-up 1 --duration 5"
+    machine.shell(f"{load} --part 1/2 --json 1.json & {load} --part 2/2 --json 2.json; wait $!")
+    machine.shell("smt-bench merge 1.json 2.json --require 'rate>=80'")
+
+
 def deb(options):
     machine = Machine(options, "deb", prefix="/usr")
     machine.as_root("apt-get install -y /files/*.deb; id smt")
     machine.as_root("dpkg --verify smt-node", "^$")
+    machine.shell("smt-bench --version")
     machine.start_network("--prove=false")
     machine.first_steps()
     kept = "/etc/smt/keys/ada-1.key /var/lib/smt/ada-1/store"
     machine.as_root(f"for file in {kept}; do install -D /dev/null $file; done; apt-get purge -y smt-node; ls {kept}")
-    machine.as_root("find /usr -name '*smt-node*'", "^$")
+    machine.as_root("find /usr -name '*smt-node*' -o -name smt-bench", "^$")
 
 
 def image(options):
     machine = Machine(options, "image", load_image(options.files))
+    machine.shell("smt-bench --version")
     machine.start_network()
     machine.printed(r"proofs +(made)")
     machine.first_steps()
@@ -167,7 +182,7 @@ def services(options):
     check(done.returncode == 0, "a deployment has failed")
 
 
-CHECKS = {"contents": contents, "archive": archive, "old-cpu": old_cpu, "deb": deb, "image": image, "services": services}
+CHECKS = {"contents": contents, "archive": archive, "old-cpu": old_cpu, "bench": bench, "deb": deb, "image": image, "services": services}
 
 
 def show(name, options):

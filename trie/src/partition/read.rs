@@ -70,16 +70,35 @@ impl Partition {
         }
     }
 
-    /// All leaves below `at`, in key order, as they were at a moment.
-    pub(crate) fn leaves_below(&self, at: Ref, moments: Moments) -> impl Iterator<Item = (&Key, Entry<'_>)> {
-        let mut stack = vec![at];
+    /// The greatest key below `at`, as it was at a moment.
+    fn last_key(&self, mut at: Ref, moments: Moments) -> Option<&Key> {
+        loop {
+            match at.named() {
+                Named::Nothing => return None,
+                Named::Leaf(leaf) => return Some(&self.leaf_at(leaf, moments.leaves).key),
+                Named::Node(node) => {
+                    let node = self.node_at(node, moments.nodes);
+                    at = node.children[node.turns().last()?];
+                }
+            }
+        }
+    }
+
+    /// The leaves below `at` whose keys are not less than `first`, in key order, as they were at a moment.
+    pub(crate) fn leaves_from(&self, first: Key, at: Ref, moments: Moments) -> impl Iterator<Item = (&Key, Entry<'_>)> {
+        let (mut stack, mut is_seeking) = (vec![at], true);
         std::iter::from_fn(move || {
             loop {
-                match stack.pop()?.named() {
+                let at = stack.pop()?;
+                if is_seeking && self.last_key(at, moments) < Some(&first) {
+                    continue;
+                }
+                match at.named() {
                     Named::Nothing => {}
                     Named::Node(node) => stack.extend(self.node_at(node, moments.nodes).children.iter().rev()),
                     Named::Leaf(leaf) => {
                         let leaf = self.leaf_at(leaf, moments.leaves);
+                        is_seeking = false;
                         return Some((&leaf.key, Entry { value: self.value(leaf), sum: leaf.sum }));
                     }
                 }

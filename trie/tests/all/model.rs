@@ -90,6 +90,8 @@ proptest! {
             for (view, model) in oldest.into_iter().chain([now]) {
                 for key in asked.iter().chain(model.keys()) {
                     prop_assert_eq!(view.get(key), model.get(key).map(entry));
+                    let keys = view.iter_from(*key).map(|(key, _)| key);
+                    prop_assert!(keys.take(4).eq(model.range(*key..).map(|(key, _)| key).take(4)));
                     let verified = view.prove(key).verify(&view.root(), key).unwrap();
                     prop_assert_eq!(verified.value(), model.get(key).map(|leaf| leaf.value.as_slice()));
                     prop_assert_eq!(verified.sum(), model.get(key).map(|leaf| leaf.sum));

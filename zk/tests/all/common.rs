@@ -1,11 +1,10 @@
 //! What the tests share: a network of real ledgers whose cuts become headers with real signatures.
 #![allow(unreachable_pub, reason = "tests")]
 use crate::trapdoor::Trapdoor;
-use smt_consensus::ports::{Column, Known, Ledger, Reader};
+use smt_consensus::ports::{Known, Ledger};
 use smt_ledger::{GenesisState, ShardLedger};
 use smt_types::claim::{Claim, Tiling, TriangleProof};
-use smt_types::codec::{Bounded, Canonical};
-use smt_types::credit::Credit;
+use smt_types::codec::Bounded;
 use smt_types::crypto::SecretKey;
 use smt_types::header::{CertifiedHeader, HeaderSignature};
 use smt_types::hierarchy::root_over;
@@ -195,10 +194,7 @@ impl Network {
         let (mut consumed, mut credits) = (Vec::new(), Vec::new());
         for source in sources {
             let source = &self.shards[*source];
-            let mut prefix = vec![here.level()];
-            prefix.extend(here.index().to_be_bytes());
-            let rows = source.rows.range(Column::Outbox, &prefix, &prefix, usize::MAX);
-            let list: Vec<Credit> = rows.iter().map(|(_, credit)| Credit::from_bytes(credit, 1000).unwrap()).collect();
+            let list = smt_consensus::archive::outbox(&source.rows, here, 0, 1 << 20);
             let cursor = usize::try_from(self.shards[own].ledger.cursor(source.header.shard).count).unwrap();
             consumed.push(SourceCount {
                 source: source.header.shard,

@@ -8,7 +8,7 @@ use super::failure::refuse;
 use super::queue::{self, Request};
 use super::records::{self, programs_used};
 use super::size::{self, Charge, Storage, Tally, Usage, Users, quota_key, row_cost, units_for, users_key};
-use super::state::{Changes, FIRST_KEY_BYTE, MEMBERS, SAVED, States};
+use super::state::{Bytes, Changes, FIRST_KEY_BYTE, MEMBERS, SAVED, States};
 use smt_types::operation::Failure;
 use smt_types::{Address, Digest};
 use std::collections::BTreeMap;
@@ -40,10 +40,29 @@ fn tally(storage: &Storage, states: &States, changes: &Changes) -> Tally {
     tally
 }
 
-/// The changes that follow from these: usages, the users of programs, and the end of a program that has neither a publisher nor a user.
-pub(super) fn rows(storage: &Storage, states: &States, changes: &Changes) -> Changes {
-    let mut users: BTreeMap<Digest, Users> = BTreeMap::new();
+/// Enters changes, and all that follows from them: usages, the users of programs, and the end of a program that has neither a publisher nor
+/// a user. Returns the keys of both.
+pub(super) fn enter(storage: &Storage, states: &mut States, mut changes: Changes) -> Vec<Bytes> {
+    changes.extend(program_rows(storage, states, &changes));
+    let (mut tally, mut keys) = (Tally::default(), Vec::with_capacity(changes.len().saturating_add(1)));
     for (full, value) in changes {
+        let mut old = None;
+        states.replace(&full, value.as_ref(), &mut |value| old = charge(storage, &full, value));
+        // No change sets a usage, so the tally still reads those from before.
+        tally.change(states, old, value.and_then(|value| charge(storage, &full, &value)));
+        keys.push(full);
+    }
+    for (key, usage) in tally.rows() {
+        states.set(&key, usage.as_ref());
+        keys.push(key);
+    }
+    keys
+}
+
+/// The changes to the users of programs, and the deletion of abandoned programs. Nobody pays for these rows.
+fn program_rows(storage: &Storage, states: &States, changes: &Changes) -> Changes {
+    let mut users: BTreeMap<Digest, Users> = BTreeMap::new();
+    for (full, value) in changes.iter().filter(|(full, _)| full.starts_with(&storage.registry.0)) {
         for (value, step) in [(states.get(full), -1), (value.as_deref(), 1)] {
             for (program, bytes) in value.into_iter().flat_map(|value| programs_used(&storage.registry, full, value)) {
                 users
@@ -53,7 +72,7 @@ pub(super) fn rows(storage: &Storage, states: &States, changes: &Changes) -> Cha
             }
         }
     }
-    let mut rows: Changes = tally(storage, states, changes).rows().collect();
+    let mut rows = Changes::new();
     for (program, users) in users {
         let (key, row) = (users_key(&program), size::row(&users));
         if row.is_none() {

@@ -48,6 +48,9 @@ impl LiveObjects {
         self.collect(&mut done);
         self.queues(&mut done).end(&budget);
         self.ran = entry.signed.header.position;
+        // The calls of an entry often change the same rows.
+        done.changed.sort_unstable();
+        done.changed.dedup();
         let nested = done.ran.iter().flat_map(|ran| &ran.notes.calls).map(|call| call.object);
         let objects: BTreeSet<_> = entry.items.iter().filter_map(Item::object).chain(nested).collect();
         let keys = done.changed.iter().map(|key| key.to_vec());

@@ -16,7 +16,7 @@ use super::queue::{self, Queues};
 use super::records::{self, instance_key, program_prefix};
 use super::registry::Registry;
 use super::size::Storage;
-use super::state::{Bytes, Changes, SAVED, States, apply};
+use super::state::{Bytes, Changes, SAVED, States};
 use super::tab::Tab;
 use smt_consensus::budget::{Budget, Used};
 use smt_consensus::ports::{LaneState, Ran};
@@ -276,17 +276,14 @@ impl LiveObjects {
     }
 
     /// Enters changes, compiles the programs that they publish, and drops those that they remove. Returns their keys.
-    pub(crate) fn apply(&mut self, mut changes: Changes) -> Vec<Bytes> {
+    pub(crate) fn apply(&mut self, changes: Changes) -> Vec<Bytes> {
         if changes.is_empty() {
             return Vec::new();
         }
-        changes.extend(charges::rows(&self.storage(), &self.states, &changes));
-        let keys = apply(&mut self.states, changes);
-        let prefix = program_prefix(&self.registry);
-        for key in &keys {
-            let Some(program) = key.strip_prefix(&*prefix).and_then(|hash| hash.try_into().ok()).map(Digest) else {
-                continue;
-            };
+        let (keys, registry) = (charges::enter(&self.storage(), &mut self.states, changes), self.registry);
+        for key in keys.iter().filter(|key| key.starts_with(&registry.0)) {
+            let hash = key.strip_prefix(&*program_prefix(&registry));
+            let Some(program) = hash.and_then(|hash| hash.try_into().ok()).map(Digest) else { continue };
             if !self.states.contains_key(key) {
                 self.programs.remove(&program);
             } else if self.programs.get(&program).is_none() {

@@ -9,10 +9,12 @@
     reason = "a branch has one more child than bounds, and lengths are those of bytes in memory"
 )]
 
+mod bounds;
 mod page;
 #[cfg(test)]
 mod tests;
 
+use bounds::Bounds;
 use page::{Page, Value};
 use std::fmt;
 use std::mem::take;
@@ -41,7 +43,7 @@ enum Node {
 #[derive(Clone)]
 struct Branch {
     /// The keys of child `i` are less than bound `i`, and those of the next child are not. Bounds seldom change, so copies share them.
-    bounds: Arc<[Arc<[u8]>]>,
+    bounds: Arc<Bounds>,
     /// At least two, all of the same height.
     children: Vec<Node>,
 }
@@ -73,7 +75,12 @@ impl Map {
 
     /// Sets the value at a key, or removes it.
     pub(crate) fn set(&mut self, key: &[u8], value: Option<&Arc<[u8]>>) {
-        let was_there = self.root.set(key, value.map(Value::of));
+        self.replace(key, value, &mut |_| ());
+    }
+
+    /// The same, but if the key has a value, `on_old` sees that first. This spares a second search.
+    pub(crate) fn replace(&mut self, key: &[u8], value: Option<&Arc<[u8]>>, on_old: &mut dyn FnMut(&[u8])) {
+        let was_there = self.root.set(key, value.map(Value::of), on_old);
         self.len = self.len + usize::from(value.is_some()) - usize::from(was_there);
         if let Some((bound, right)) = self.root.split_if_large() {
             self.root = Node::branch(&[bound], vec![take(&mut self.root), right]);
@@ -151,7 +158,7 @@ impl Map {
             match node {
                 Node::Leaf(page) => return (page, end),
                 Node::Branch(branch) => {
-                    let index = branch.index_of(key);
+                    let index = branch.bounds.count_up_to(key);
                     (node, end) = (&branch.children[index], branch.bounds.get(index).map(|bound| &**bound).or(end));
                 }
             }
@@ -167,20 +174,16 @@ impl Default for Node {
 
 impl Node {
     fn branch(bounds: &[Arc<[u8]>], children: Vec<Node>) -> Node {
-        Node::Branch(Arc::new(Branch { bounds: bounds.into(), children }))
+        Node::Branch(Arc::new(Branch { bounds: Bounds::new(bounds.to_vec()), children }))
     }
 
     /// Returns whether the key was there. The node may become too large or too small, which its parent mends.
-    fn set(&mut self, key: &[u8], value: Option<Value<'_>>) -> bool {
+    fn set(&mut self, key: &[u8], value: Option<Value<'_>>, on_old: &mut dyn FnMut(&[u8])) -> bool {
         match self {
-            Node::Leaf(page) => {
-                let (new, was_there) = page.with(key, value);
-                *page = Arc::new(new);
-                was_there
-            }
+            Node::Leaf(page) => Page::set(page, key, value, on_old),
             Node::Branch(branch) => {
-                let (index, branch) = (branch.index_of(key), Arc::make_mut(branch));
-                let was_there = branch.children[index].set(key, value);
+                let (index, branch) = (branch.bounds.count_up_to(key), Arc::make_mut(branch));
+                let was_there = branch.children[index].set(key, value, on_old);
                 branch.rebalance(index);
                 was_there
             }
@@ -214,10 +217,6 @@ impl Node {
 }
 
 impl Branch {
-    fn index_of(&self, key: &[u8]) -> usize {
-        self.bounds.partition_point(|bound| **bound <= *key)
-    }
-
     /// Merges or splits a child that has changed.
     fn rebalance(&mut self, mut index: usize) {
         let Branch { bounds, children } = self;
@@ -227,15 +226,15 @@ impl Branch {
             children[index] = match (&children[index], right) {
                 (Node::Leaf(left), Node::Leaf(right)) => Node::Leaf(Arc::new(left.merged(&right))),
                 (Node::Branch(left), Node::Branch(right)) => Node::branch(
-                    &[&left.bounds, &bounds[index..=index], &right.bounds].concat(),
+                    &[&left.bounds[..], &bounds[index..=index], &right.bounds].concat(),
                     [&left.children[..], &right.children].concat(),
                 ),
                 _ => unreachable!("siblings have the same height"),
             };
-            *bounds = [&bounds[..index], &bounds[index + 1..]].concat().into();
+            *bounds = Bounds::new([&bounds[..index], &bounds[index + 1..]].concat());
         }
         if let Some((bound, right)) = children[index].split_if_large() {
-            *bounds = [&bounds[..index], &[bound], &bounds[index..]].concat().into();
+            *bounds = Bounds::new([&bounds[..index], &[bound], &bounds[index..]].concat());
             children.insert(index + 1, right);
         }
     }

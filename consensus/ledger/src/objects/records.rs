@@ -18,6 +18,9 @@ use smt_types::{Address, Canonical, Digest};
 /// Most parts: the longest module fits even if each is only half full.
 pub(super) const PARTS_MAX: u32 = 17;
 
+/// What the keys of all instances begin with.
+const OBJECT: &[u8] = b"object\0";
+
 /// Who has uploaded a program, in how many parts, and its length. The uploader is the address of zeros once the publisher has withdrawn.
 #[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Published {
@@ -41,7 +44,7 @@ pub(super) fn program_key(program: &Digest) -> Vec<u8> {
 /// The key of an object's [`Instance`] in the state of its shard's registry.
 #[must_use]
 pub fn object_key(object: &Address) -> Vec<u8> {
-    key("object", &[&object.0])
+    [OBJECT, &object.0].concat()
 }
 
 /// Among all states: key of an object's mark that an upgrade is going on. Without an object, what all these keys begin with.
@@ -51,7 +54,7 @@ pub(crate) fn upgrade_key(registry: &Address, object: &[u8]) -> Vec<u8> {
 
 /// Key of an object's [`Instance`] among all states.
 pub(crate) fn instance_key(registry: &Address, object: &Address) -> Vec<u8> {
-    full_key(registry, &object_key(object))
+    [&registry.0[..], OBJECT, &object.0].concat()
 }
 
 /// Among all states: key of the object whose upgrade has gone on last.
@@ -126,7 +129,7 @@ pub(super) fn programs_used(
     full: &[u8],
     value: &[u8],
 ) -> impl Iterator<Item = (Digest, u64)> + use<> {
-    let is_instance = full.strip_prefix(&registry.0[..]).is_some_and(|key| key.starts_with(b"object\0"));
+    let is_instance = full.strip_prefix(&registry.0[..]).is_some_and(|key| key.starts_with(OBJECT));
     is_instance.then(|| decode::<Instance>(value)).flatten().into_iter().flat_map(|instance| instance.programs())
 }
 

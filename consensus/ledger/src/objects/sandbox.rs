@@ -4,7 +4,7 @@
 //!
 //! | state | why nothing is left over |
 //! | --- | --- |
-//! | the memory's content | it is overwritten with a copy that was taken at the start |
+//! | the memory's content | all of it is overwritten with what it was at the start |
 //! | the memory's size | an instance that has grown is dropped |
 //! | the first global, which compilers use as the stack pointer | it is set to its value at the start |
 //! | other globals, the table, segments | a module that has an instruction to change them always gets a new instance |
@@ -18,6 +18,9 @@ use wasmparser::{BinaryReader, Parser, Payload};
 /// they take up to 36 MiB together.
 const SPARES_MAX: usize = 4;
 const MEMORY_BYTES_MAX: usize = 256 << 10;
+
+/// A memory consists of pages of 64 KiB, and so of whole blocks of this size.
+const BLOCK_BYTES: usize = 256;
 
 /// The name under which the first global is exported. The engine gives access to no others.
 const GLOBAL: &str = "smt.global";
@@ -38,9 +41,32 @@ pub(super) struct Sandbox {
 
 /// What an instance was before its first call.
 struct Start {
-    bytes: Box<[u8]>,
+    memory_bytes: usize,
+    /// The memory from its first block that is not all zeros to its last. Stack and heap lie around that, and zeros are quicker to write than to copy.
+    data: Box<[u8]>,
+    data_offset: usize,
     global: Global,
     value: Val,
+}
+
+impl Start {
+    fn new(memory: &[u8], global: Global, value: Val) -> Start {
+        // Whole blocks are compared much faster than single bytes.
+        let (blocks, _) = memory.as_chunks::<BLOCK_BYTES>();
+        let is_used = |block: &[u8; BLOCK_BYTES]| *block != [0; BLOCK_BYTES];
+        let used = blocks.iter().position(is_used).zip(blocks.iter().rposition(is_used));
+        let (first, data) = used.and_then(|(first, last)| Some((first, blocks.get(first..=last)?))).unwrap_or_default();
+        let (data, data_offset) = (data.as_flattened().into(), first.saturating_mul(BLOCK_BYTES));
+        Start { memory_bytes: memory.len(), data, data_offset, global, value }
+    }
+
+    fn restore(&self, memory: &mut [u8]) {
+        let (before, rest) = memory.split_at_mut(self.data_offset);
+        let (data, after) = rest.split_at_mut(self.data.len());
+        before.fill(0);
+        data.copy_from_slice(&self.data);
+        after.fill(0);
+    }
 }
 
 impl Sandbox {
@@ -49,7 +75,7 @@ impl Sandbox {
         let memory = instance.get_memory(&store, "memory").ok_or_else(|| Error::new("it exports no memory"))?;
         let (call, bytes) = (instance.get_typed_func(&store, "call")?, memory.data(&store));
         let global = instance.get_global(&store, GLOBAL).filter(|_| is_resettable && bytes.len() <= MEMORY_BYTES_MAX);
-        let start = global.map(|global| Start { bytes: bytes.into(), global, value: global.get(&store) });
+        let start = global.map(|global| Start::new(bytes, global, global.get(&store)));
         Ok(Sandbox { store, memory, call, start })
     }
 
@@ -57,9 +83,9 @@ impl Sandbox {
     pub(super) fn spare(engine: &Engine) -> Option<Sandbox> {
         let fits = |spare: &mut Sandbox| Engine::same(spare.store.engine(), engine);
         let mut spare = SPARES.with_borrow_mut(|spares| spares.extract_if(.., fits).next())?;
-        let Start { bytes, global, value } = spare.start.as_ref()?;
-        spare.memory.data_mut(&mut spare.store).copy_from_slice(bytes);
-        global.set(&mut spare.store, value.clone()).ok()?;
+        let start = spare.start.as_ref()?;
+        start.restore(spare.memory.data_mut(&mut spare.store));
+        start.global.set(&mut spare.store, start.value.clone()).ok()?;
         Some(spare)
     }
 
@@ -77,7 +103,7 @@ impl Sandbox {
 
     /// Keeps it for another call, if it can be reset.
     pub(super) fn keep(self) {
-        if self.start.as_ref().is_some_and(|start| start.bytes.len() == self.memory_bytes()) {
+        if self.start.as_ref().is_some_and(|start| start.memory_bytes == self.memory_bytes()) {
             SPARES.with_borrow_mut(|spares| {
                 spares.insert(0, self);
                 spares.truncate(SPARES_MAX);

@@ -8,6 +8,7 @@
 //! | the address of zeros, … | balances and queues of all objects (`queue.rs`), quotas (`size.rs`), gas (`gas.rs`), lanes (`lanes.rs`) |
 
 use super::map::{Map, Row};
+use smallvec::SmallVec;
 pub use smt_types::proof::MAX_VALUE_BYTES;
 pub(crate) use smt_types::proof::row_key;
 use smt_types::{Address, Canonical};
@@ -77,7 +78,10 @@ pub(crate) fn full_key(object: &Address, key: &[u8]) -> Vec<u8> {
 
 /// The key of one of the ledger's own rows, under the address of zeros. `kind` is the letter in the table of the module that owns the row.
 pub(super) fn ledger_key(kind: u8, parts: &[&[u8]]) -> Bytes {
-    [&[0; 32][..], &[kind], &parts.concat()].concat().into()
+    let mut key = SmallVec::<[u8; 128]>::from_slice(&[0; 32]);
+    key.push(kind);
+    parts.iter().for_each(|part| key.extend_from_slice(part));
+    key[..].into()
 }
 
 /// Enters changes. Returns their keys.

@@ -3,10 +3,10 @@
 use super::call::Called;
 use super::size::row_cost;
 use super::state::{Bytes, Changes, States};
+use smallvec::SmallVec;
 use smt_types::Canonical;
 use smt_types::log::Item;
 use smt_types::operation::{CALL_US, Notes};
-use std::collections::BTreeSet;
 
 /// Bytes of a change beside its key and value, and of an outcome beside its answer.
 const CHANGE_BYTES: u64 = 32;
@@ -24,7 +24,9 @@ fn length(bytes: &[u8]) -> u64 {
 
 /// The bytes of the rows at `changed`. `states` had `rows` rows before; only the additional ones need room in maps and trie.
 pub(super) fn of_rows(states: &States, changed: &[Bytes], rows: usize) -> u64 {
-    let (fixed, changed) = (row_cost(0, 0), changed.iter().collect::<BTreeSet<_>>());
+    let (fixed, mut changed) = (row_cost(0, 0), changed.iter().collect::<SmallVec<[_; 8]>>());
+    changed.sort_unstable();
+    changed.dedup();
     let added = u64::try_from(states.len().saturating_sub(rows)).unwrap_or(u64::MAX);
     let bytes = |key: &Bytes| {
         let cost = row_cost(key.len(), states.get(key).map_or(0, |value| value.len()));

@@ -9,10 +9,9 @@ use crate::common::{Owner, Random, genesis, owners, value};
 use crate::store::Store;
 
 use proptest::prelude::*;
-use smt_consensus::ports::{Column, Known, Ledger, Reader};
+use smt_consensus::ports::{Known, Ledger};
 use smt_ledger::ShardLedger;
 use smt_types::clock::SierpinskiClock;
-use smt_types::codec::Canonical;
 use smt_types::credit::Credit;
 use smt_types::{Address, Amount, Genesis, ShardAddress, SignedPayment, Slot};
 use std::collections::{BTreeMap, BTreeSet};
@@ -127,13 +126,7 @@ impl Network {
 
     /// Credits of `source` to `own` that its newest cut has numbered, read from its store.
     fn outbox(&self, source: &Shard, own: ShardAddress) -> Vec<Credit> {
-        let mut prefix = vec![own.level()];
-        prefix.extend(own.index().to_be_bytes());
-        let rows = source.stores[0].range(Column::Outbox, &prefix, &[], usize::MAX);
-        for (number, (key, _)) in rows.iter().enumerate() {
-            assert_eq!(key[5..], u64::try_from(number).unwrap().to_be_bytes());
-        }
-        rows.iter().map(|(_, bytes)| Credit::from_bytes(bytes, 1000).unwrap()).collect()
+        smt_consensus::archive::outbox(&source.stores[0], own, 0, 1 << 20)
     }
 
     fn cut(&mut self) {

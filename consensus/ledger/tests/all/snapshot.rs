@@ -202,7 +202,7 @@ fn a_store_has_the_old_state_until_the_last_write_set_of_the_new_one() {
         new.move_beside(&store).unwrap();
         store.write(new.bulk().collect());
         assert_eq!(root(&store), old.state_root());
-        store.write(new.replacing(&store));
+        store.write(new.replacing());
         assert_eq!(root(&store), new.state_root());
         store.write(ShardLedger::spare_rows(HERE, &store).unwrap().collect());
         let is_row = |(column, _): &&(Column, Vec<u8>)| [Column::Object, Column::SecondObject].contains(column);
@@ -338,17 +338,13 @@ fn credits_on_their_way_come_along_and_false_ones_do_not() {
     let mut store = Store::default();
     let mut ledger =
         ShardLedger::genesis(&genesis(1, vec![(world.owners[0][0].address, Amount(1000))]), HERE).unwrap().0;
-    let mut credits = Vec::new();
     for epoch in 1..=2 {
         let payment = world.owners[0][0].pay(epoch - 1, world.owners[2][0].address, epoch);
         let mut writes = Vec::new();
         ledger.decide(&value(HERE, epoch, &[], &[]), &[Known::from(&payment)], &[], &mut writes).unwrap();
         store.write(writes);
     }
-    for (key, row) in smt_consensus::archive::rows(&store, smt_consensus::Column::Outbox, &[], &[]) {
-        assert!(key.ends_with(&u64::try_from(credits.len()).unwrap().to_be_bytes()));
-        credits.push(smt_types::credit::Credit::from_bytes(&row, 512).unwrap());
-    }
+    let credits = smt_consensus::archive::outbox(&store, THERE, 0, 9);
     assert_eq!(credits.len(), 2);
     let batch = |first: u64, credits: &[smt_types::credit::Credit]| CreditBundle {
         header: world.certified.clone(),
@@ -366,7 +362,7 @@ fn credits_on_their_way_come_along_and_false_ones_do_not() {
         }
         whole.verify(&head, &world.succession(), &RealChecker).unwrap();
         // The credits, where they begin, their header, and that it was the last to change this outbox.
-        assert_eq!(whole.writes().len(), credits.len() - from + 3);
+        assert_eq!(whole.writes().len(), 4);
     }
     let refused = |start, credits: &[smt_types::credit::Credit]| {
         let mut part = Unconsumed::new(THERE, start);

@@ -156,29 +156,17 @@ fn damaged_stores_are_refused() {
         store.write(vec![Write { column, key, value: Some(value) }]);
         ShardLedger::open(shard, &store).unwrap_err()
     };
-    let account = Account { balance: Amount(1), next_seq: Seq(0) };
-    let page = |accounts: &[(Address, Account)]| accounts.to_vec().to_bytes();
-    let (first, second) = (own[0][0].address.min(own[0][1].address), own[0][0].address.max(own[0][1].address));
-    let pages = LedgerError::Record { kind: "account page", source: None }.to_string();
-    for (key, value) in [
-        (vec![0, 0, 0], page(&[(first, account)])),
-        (vec![0, 0, 0, 1], page(&[(first, account)])),
-        (vec![0, 0, 0, 0], page(&[(second, account), (first, account)])),
-        (vec![0, 0, 0, 0], page(&[(first, account), (first, account)])),
-        (vec![0, 0, 0, 0], [page(&[(first, account)]), vec![0]].concat()),
-        (vec![0, 0, 0, 0], page(&vec![(first, account); 1025])),
-    ] {
-        let error = damaged(Column::Account, key, value).to_string();
-        assert!(error.starts_with(pages.split(':').next().unwrap()), "{error}");
+    let (account, elsewhere) = (Account { balance: Amount(1), next_seq: Seq(0) }, own[1][0].address);
+    let row = |address: Address| (1u64, Address::default(), vec![(address, account)]).to_bytes();
+    let (first, second, own) = (vec![0; 8], 1u64.to_be_bytes().to_vec(), row(own[0][0].address));
+    for (key, value) in [(vec![0; 7], own.clone()), (second, own.clone()), (first.clone(), [own, vec![0]].concat())] {
+        let error = damaged(Column::Account, key, value);
+        assert!(matches!(error, LedgerError::Record { kind: "accounts", .. }), "{error}");
     }
-    let elsewhere = page(&[(own[1][0].address, account)]);
-    assert!(matches!(damaged(Column::Account, vec![0; 4], elsewhere), LedgerError::Accounts { .. }));
-    // Changes of epoch 0 are in the base, those of epoch 1 are not decided, and none are counted.
-    for epoch in [0u64, 1] {
-        let key = epoch.to_be_bytes().to_vec();
-        let error = damaged(Column::AccountDelta, key, page(&[(first, account)]));
-        assert!(matches!(error, LedgerError::Record { kind: "account changes", .. }), "{error}");
-    }
+    assert!(matches!(damaged(Column::Account, first.clone(), row(elsewhere)), LedgerError::Accounts { .. }));
+    let mut without_row = store.clone();
+    without_row.write(vec![Write { column: Column::Account, key: first, value: None }]);
+    assert!(matches!(ShardLedger::open(shard, &without_row), Err(LedgerError::Record { kind: "accounts", .. })));
     for key in [vec![1, 0, 0, 0], vec![1, 0, 0, 0, 9], vec![1, 0, 0, 0, 0], vec![2, 0, 0, 0, 1]] {
         assert!(matches!(damaged(Column::Link, key, vec![0; 112]), LedgerError::Record { kind: "link", .. }));
     }
@@ -205,4 +193,21 @@ fn opening_reads_page_by_page() {
     let reopened = ShardLedger::open(shard, &store).unwrap();
     assert_eq!(reopened.account_count(), 9_000);
     assert_eq!(reopened.state_root(), ledger.state_root());
+}
+
+/// A fetched state brings rows that begin elsewhere than those which the store has.
+#[test]
+fn an_outbox_is_read_from_any_number_through_overlapping_rows_up_to_a_gap() {
+    use smt_consensus::archive::{outbox, put_outbox};
+    let credit = |number| smt_types::credit::Credit::of_fees(Address::default(), smt_types::Epoch(number), Amount(1));
+    let (credits, peer, mut store) = (Vec::from_iter((0..300).map(credit)), ShardAddress::ROOT, Store::default());
+    for numbers in [5..6, 6..7, 7..100, 50..200, 210..300] {
+        let numbered: Vec<_> = (0..).zip(&credits).filter(|(number, _)| numbers.contains(number)).collect();
+        store.write(put_outbox(peer, &numbered).collect());
+    }
+    for (first, limit) in (0..310usize).flat_map(|first| [0, 1, 33, 1_000].map(|limit| (first, limit))) {
+        let end = [5..200, 210..300].into_iter().find(|stored| stored.contains(&first)).map_or(0, |stored| stored.end);
+        let wanted = credits.get(first..end.min(first + limit)).unwrap_or_default();
+        assert_eq!(outbox(&store, peer, first as u64, limit), wanted, "{limit} from {first}");
+    }
 }

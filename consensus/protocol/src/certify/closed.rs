@@ -28,7 +28,8 @@ impl Certify {
     }
 
     /// Queues the payments of a closed committee's batch that no cut holds: at its gateway at once, elsewhere if that gateway seems gone.
-    pub(super) fn restore_closed(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch) {
+    /// Only a replica that `has_voted` on the batch is certain to have verified their signatures, so no other one takes them over.
+    pub(super) fn restore_closed(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch, has_voted: bool) {
         let Batch { header, payments, .. } = batch;
         if header.gateway == cx.me().replica {
             // No cut may be stamped above it, and a seat gives no stamp twice.
@@ -44,7 +45,7 @@ impl Certify {
                 pending.in_batch = false;
                 pending.not_before = pending.not_before.min(cx.now.saturating_add(wait));
                 cx.arm(wait, Timer::Pending(slot));
-            } else if self.admit(cx, &payment, &id, slot).is_ok() {
+            } else if has_voted && self.admit(cx, &payment, &id, slot).is_ok() {
                 self.enqueue(cx, payment, id, slot, cx.now.saturating_add(wait));
                 cx.arm(wait, Timer::Pending(slot));
             }

@@ -6,6 +6,7 @@ use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
+use crate::verify::verified::BatchPayments;
 use smt_types::batch::Batch;
 use smt_types::vote::{Vote, VotePart};
 use smt_types::{BatchNumber, Bitmap, Canonical as _, CutValue, Digest, Epoch, PaymentId, Slot};
@@ -149,7 +150,7 @@ impl Certify {
                 let place = if bool::from_bytes(&value, 1) == Ok(true) { Place::Window } else { guest(cx) };
                 self.restore_batch(cx, digest, batch, vote, place);
             } else {
-                self.restore_closed(cx, digest, batch);
+                self.restore_closed(cx, digest, batch, vote.is_some());
             }
         }
         // Own numbers go on after the highest ever used, forgotten batches included.
@@ -169,7 +170,8 @@ impl Certify {
         let is_first = cx.numbered(header.gateway, header.number) == Some(digest);
         let limit = if header.gateway == me { Limit::Own } else { Limit::Merge };
         cx.clocks.merge_within(cx.now, limit, Stamp::new(header.lamport, header.dense));
-        self.take_in(cx, batch, digest, place);
+        let payments = BatchPayments::of(&batch);
+        self.take_in(cx, batch, payments, digest, place);
         if is_first {
             self.numbers.insert((header.gateway, header.number), digest);
         } else if let Some(state) = self.batches.get_mut(&digest) {

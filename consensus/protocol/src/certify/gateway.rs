@@ -10,7 +10,7 @@ use crate::effect::{Effect, Event, Ignored, Reject, Stage, Token};
 use crate::pacing;
 use crate::ports::{Ledger, Reader};
 use crate::timeouts::Wait;
-use crate::verify::verified::{Submission, Verified};
+use crate::verify::verified::{BatchPayments, Submission, Verified};
 use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::message::{Message, VoteRefusal};
 use smt_types::vote::{Vote, VotePart};
@@ -24,6 +24,9 @@ const PATIENCE_US_MAX: u64 = 3_200_000;
 
 /// Most open batches that count for the next one's wait.
 const OPEN_COUNTED: usize = 64;
+
+/// A payment for the next batch, with its id and slot.
+type Chosen = (SignedPayment, PaymentId, Slot);
 
 impl Certify {
     /// A client's payment. Idempotent: the same payment again is answered with its present stage.
@@ -189,7 +192,7 @@ impl Certify {
         }
         self.pool.fresh = 0;
         let limit = usize::from(cx.id.params.batch_max.clamp(1, batch::MAX_BATCH_PAYMENTS));
-        let mut payments: Vec<SignedPayment> = Vec::new();
+        let mut payments: Vec<Chosen> = Vec::new();
         while let Some(payer) = self.pool.next_payer() {
             let room = limit.saturating_sub(payments.len());
             if self.ready_run(cx, payer, room, &mut payments) {
@@ -210,7 +213,7 @@ impl Certify {
     }
 
     /// Adds at most `room` of the payer's payments that can go into a batch now, in seq order. Returns whether room was too small.
-    fn ready_run(&mut self, cx: &mut Cx<'_>, payer: Address, room: usize, batch: &mut Vec<SignedPayment>) -> bool {
+    fn ready_run(&mut self, cx: &mut Cx<'_>, payer: Address, room: usize, batch: &mut Vec<Chosen>) -> bool {
         let live = cx.ledger.account(&payer).unwrap_or_default();
         let (mut next, mut left) = (live.next_seq, live.balance);
         let full = batch.len().saturating_add(room);
@@ -238,7 +241,7 @@ impl Certify {
                 return true;
             }
             pending.in_batch = true;
-            batch.push(pending.payment.clone());
+            batch.push((pending.payment.clone(), pending.id, slot));
             (next, left) = (after, rest);
             // A cut decides one contested slot of a payer. The payments behind it would only be locked, and batched again after each cut.
             if self.contested.contains(&slot) {
@@ -260,7 +263,8 @@ impl Certify {
     }
 
     /// Signs a batch over `payments`, votes on it, and sends it out. Header, payments and own vote are one synced record.
-    fn open_batch(&mut self, cx: &mut Cx<'_>, payments: Vec<SignedPayment>) {
+    fn open_batch(&mut self, cx: &mut Cx<'_>, chosen: Vec<Chosen>) {
+        let (payments, ids, slots): (Vec<_>, _, _) = chosen.into_iter().collect();
         let (Ok(count), Some(after)) = (u16::try_from(payments.len()), self.next_number.next()) else { return };
         let Some(Stamp { lamport, dense }) = cx.clocks.stamp(cx.now) else { return };
         let leaves: Vec<Digest> = payments.iter().map(SignedPayment::leaf).collect();
@@ -280,7 +284,7 @@ impl Certify {
         let digest = header.digest();
         let signature = cx.id.signer.sign(&digest);
         let batch = Batch { header, signature, payments: Bounded::truncated(payments) };
-        self.take_in(cx, batch, digest, Place::Window);
+        self.take_in(cx, batch, BatchPayments { ids, slots, are_verified: true }, digest, Place::Window);
         self.vote_on(cx, digest, me);
         if let Some(opening) = self.opening(cx, &digest) {
             self.ask_voters(cx, digest, opening);

@@ -10,6 +10,7 @@ use crate::planted::{Bug, planted};
 use crate::ports::Column;
 use crate::table::Table;
 use crate::timeouts::Wait;
+use crate::verify::verified::BatchPayments;
 use smt_types::batch::{Batch, BatchHeader};
 use smt_types::evidence::{Evidence, SignedBatchHeader};
 use smt_types::message::{Message, NodeId, VoteRefusal};
@@ -23,7 +24,7 @@ impl Certify {
         cx: &mut Cx<'_>,
         fetcher: &mut Fetcher,
         from: NodeId,
-        batch: Batch,
+        (batch, payments): (Batch, BatchPayments),
         first: Option<Vote>,
         need: Need,
     ) -> bool {
@@ -77,8 +78,9 @@ impl Certify {
             return false;
         }
         // A batch that comes from somebody else, because we asked for it, is answered all the same: its gateway may still wait for this vote.
+        let may_vote = payments.are_verified && cx.is_working();
         if live.is_none() {
-            self.take_in(cx, batch, digest, Place::Window);
+            self.take_in(cx, batch, payments, digest, Place::Window);
         }
         if let Some(first) = first {
             // Counted with ours.
@@ -90,7 +92,7 @@ impl Certify {
             fetcher.drop_hint(&digest);
             cx.clocks.merge_within(cx.now, Limit::Merge, Stamp::new(lamport, dense));
             self.store_batch(cx, &digest, None);
-        } else if cx.is_working() {
+        } else if may_vote {
             self.vote_on(cx, digest, gateway);
             // A batch that was final when it first came has no applied record of ours yet.
             self.dirty.insert(digest);
@@ -134,7 +136,14 @@ impl Certify {
     }
 
     /// Makes a batch live. Nothing is decided here.
-    pub(crate) fn take_in(&mut self, cx: &mut Cx<'_>, batch: Batch, digest: Digest, place: Place) {
+    pub(crate) fn take_in(
+        &mut self,
+        cx: &mut Cx<'_>,
+        batch: Batch,
+        payments: BatchPayments,
+        digest: Digest,
+        place: Place,
+    ) {
         let header = &batch.header;
         self.numbers.entry((header.gateway, header.number)).or_insert(digest);
         if place == Place::Window {
@@ -142,7 +151,7 @@ impl Certify {
             load.batches = load.batches.saturating_add(1);
             load.payments = load.payments.saturating_add(usize::from(header.count));
         }
-        let mut state = BatchState::new(cx.now, batch, place);
+        let mut state = BatchState::new(cx.now, batch, payments, place);
         state.prefetch(&self.slots, cx.ledger);
         let mut contested = Vec::new();
         for index in 0..state.count() {

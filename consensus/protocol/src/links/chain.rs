@@ -8,7 +8,7 @@ use smt_types::Digest;
 use smt_types::credit::{Channel, Credit, MAX_BUNDLE_CREDITS};
 use smt_types::message::NodeId;
 use smt_types::report::SourceCount;
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
 
 /// Most credits that are hashed to reach an end. An honest cut has fewer than twice as many payments as its objects can send, and fewer returns.
 const STAGED_MAX: u64 = 4 * super::MAX_SENT_BY_OBJECTS as u64;
@@ -52,8 +52,8 @@ pub(super) struct Part<'a> {
 pub(super) struct Chain {
     /// The channel after the last one.
     tip: Channel,
-    /// By number, each with the channel after it.
-    credits: BTreeMap<u64, (Credit, Channel)>,
+    /// In the order of their numbers, which have no gaps, each with the channel after it.
+    credits: VecDeque<(Credit, Channel)>,
     staged: Option<Staged>,
 }
 
@@ -66,9 +66,9 @@ impl Chain {
     /// The chain of `credits` from `cursor` on, if it leads to `tip`.
     pub(super) fn restore(cursor: Channel, credits: impl Iterator<Item = Credit>, tip: Channel) -> Option<Chain> {
         let mut chain = Chain::at(cursor);
-        for (number, credit) in (cursor.count..tip.count).zip(credits) {
+        for (_, credit) in (cursor.count..tip.count).zip(credits) {
             chain.tip = chain.tip.extend(&credit)?;
-            chain.credits.insert(number, (credit, chain.tip));
+            chain.credits.push_back((credit, chain.tip));
         }
         (chain.tip == tip).then_some(chain)
     }
@@ -83,12 +83,18 @@ impl Chain {
 
     /// The credits from number `first` on, each with its number and the channel after it.
     pub(super) fn from(&self, first: u64) -> impl Iterator<Item = (u64, &Credit, &Channel)> {
-        self.credits.range(first..).map(|(number, (credit, channel))| (*number, credit, channel))
+        let later = self.credits.range(self.held_below(first)..);
+        later.map(|(credit, channel)| (channel.count.saturating_sub(1), credit, channel))
+    }
+
+    /// How many of the held credits have lower numbers than this.
+    fn held_below(&self, number: u64) -> usize {
+        self.credits.partition_point(|(_, after)| after.count <= number)
     }
 
     /// The channel after the first `count` credits of the source, if the last of them is held.
     pub(super) fn channel(&self, count: u64) -> Option<&Channel> {
-        self.credits.get(&count.checked_sub(1)?).map(|(_, channel)| channel)
+        self.from(count.checked_sub(1)?).next().map(|(_, _, channel)| channel).filter(|channel| channel.count == count)
     }
 
     /// Whether the credits up to a named point are these.
@@ -98,7 +104,9 @@ impl Chain {
 
     /// Drops the credits below `count`, which a cut has consumed.
     pub(super) fn consume(&mut self, count: u64) {
-        self.credits = self.credits.split_off(&count);
+        self.credits.drain(..self.held_below(count));
+        // A quiet source must not keep the memory of its largest burst.
+        self.credits.shrink_to(self.credits.len().saturating_mul(2));
     }
 
     /// Whether a peer that this replica has asked is still sending credits.
@@ -144,8 +152,8 @@ impl Chain {
         else {
             return false;
         };
-        let old_tip = std::mem::replace(&mut self.tip, *tip);
-        self.credits.extend((old_tip.count..).zip(staged.credits));
+        self.tip = *tip;
+        self.credits.extend(staged.credits);
         self.staged = None;
         true
     }

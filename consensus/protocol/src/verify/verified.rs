@@ -1,6 +1,8 @@
 //! Values that have passed the gate, and why others have not.
 
+use smt_types::batch::Batch;
 use smt_types::evidence::Evidence;
+use smt_types::message::Message;
 use smt_types::{PaymentId, SignedPayment, Slot};
 use std::ops::Deref;
 
@@ -19,6 +21,50 @@ impl<T> Deref for Verified<T> {
     type Target = T;
     fn deref(&self) -> &T {
         &self.0
+    }
+}
+
+/// A peer's message that has passed a [`Gate`](super::Gate).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct VerifiedMessage {
+    pub(super) message: Message,
+    /// What the gate has found out about a batch's payments. Empty for other messages.
+    pub(super) payments: BatchPayments,
+}
+
+impl VerifiedMessage {
+    /// The message.
+    #[must_use]
+    pub fn into_inner(self) -> Message {
+        self.message
+    }
+
+    pub(crate) fn into_parts(self) -> (Message, BatchPayments) {
+        (self.message, self.payments)
+    }
+}
+
+impl Deref for VerifiedMessage {
+    type Target = Message;
+    fn deref(&self) -> &Message {
+        &self.message
+    }
+}
+
+/// The ids and slots of a batch's payments, in its order. Each takes a hash, so they are computed once and passed on.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct BatchPayments {
+    pub(crate) ids: Vec<PaymentId>,
+    pub(crate) slots: Vec<Slot>,
+    /// Whether this replica has just verified their signatures. It votes for no others.
+    pub(crate) are_verified: bool,
+}
+
+impl BatchPayments {
+    /// Hashes the payments of a batch, and verifies nothing.
+    pub(crate) fn of(batch: &Batch) -> BatchPayments {
+        let (ids, slots) = batch.payments.iter().map(|signed| (signed.payment.id(), signed.payment.slot())).unzip();
+        BatchPayments { ids, slots, are_verified: false }
     }
 }
 

@@ -2,11 +2,17 @@
 
 use smt_consensus::Stage;
 use smt_consensus::replica::Voting;
+use smt_consensus::verify::Gate;
 use smt_sim::describe::brief;
+use smt_sim::forge;
+use smt_sim::keys::{StandIn, StandInChecker};
 use smt_sim::lab::{Lab, Mail, pay};
 use smt_sim::watch::Watch;
-use smt_types::message::Message;
-use smt_types::{Canonical, Digest, PaymentId};
+use smt_types::Signer as _;
+use smt_types::batch::Batch;
+use smt_types::message::{Message, NodeId};
+use smt_types::vote::{Certificate, Vote};
+use smt_types::{Bounded, Canonical, Digest, PaymentId, Signature};
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash};
 
@@ -106,7 +112,7 @@ fn after_a_refusal_the_other_replica_is_asked_at_once() {
 }
 
 #[test]
-fn a_replica_that_gets_the_batch_without_its_proof_votes_and_gets_receipts() {
+fn a_replica_that_gets_the_batch_without_its_proof_gets_receipts() {
     for lost in [&["applied"][..], &["certificate"], &["applied", "certificate"]] {
         let mut lab = warm();
         let ids = open(&mut lab, 1, 0, 2);
@@ -115,6 +121,72 @@ fn a_replica_that_gets_the_batch_without_its_proof_votes_and_gets_receipts() {
         lab.deliver(|_| true);
         assert_eq!(lab.stages(2, Stage::Final), ids, "{lost:?}");
     }
+}
+
+/// A batch of gateway 0 whose second payment its payer has not signed.
+fn forged(lab: &Lab) -> Batch {
+    let mut payments: Vec<_> = (0..2).map(|payer| pay(&lab.owner(0, payer), 0, lab.owner(0, 3).address, 1)).collect();
+    payments[1].signature = Signature([1; 64]);
+    forge::batch(lab, 0, 0, payments)
+}
+
+/// The votes of these replicas for all payments of a batch.
+fn certificate(batch: &Batch, voters: &[usize]) -> Certificate {
+    forge::certificate(&voters.iter().map(|voter| forge::vote(*voter, batch, |_| true)).collect::<Vec<_>>())
+}
+
+/// Whether the gate of `node` lets a batch with a forged payment pass after this certificate.
+fn passes(lab: &Lab, node: NodeId, certificate: Certificate) -> bool {
+    let checker = std::sync::Arc::new(StandInChecker);
+    let (gate, from) = (Gate::new(node, lab.shape.network.clone(), checker).unwrap(), lab.places[0].id);
+    let messages = [Message::Certificate(Box::new(certificate)), Message::Batch(Box::new(forged(lab)), None)];
+    gate.check_ahead(messages.iter());
+    messages.map(|message| gate.message(from, message).is_ok())[1]
+}
+
+#[test]
+fn only_the_votes_of_both_peers_for_every_payment_spare_a_replica_from_verifying_the_payers() {
+    let lab = Lab::new(0);
+    let (batch, spared) = (forged(&lab), lab.places[2].id);
+    let (whole, own) = (certificate(&batch, &[0, 1]), forge::vote(0, &batch, |_| true));
+    assert!(passes(&lab, spared, whole.clone()));
+
+    let mut shorter = batch.clone();
+    shorter.header.count = 1;
+    let of_one_payment = |voter: usize| {
+        let vote = Vote { header: own.header, ..forge::vote(voter, &shorter, |_| true) };
+        Vote { signature: StandIn::new(voter as u64).sign(&vote.digest()), ..vote }
+    };
+    let unsigned = Vote { signature: own.signature, ..forge::vote(1, &batch, |_| true) };
+    let other = forge::batch(&lab, 0, 0, vec![batch.payments[0].clone(); 2]);
+    for (case, lie) in [
+        ("no votes", Certificate { votes: Bounded::default(), ..whole.clone() }),
+        ("one vote", certificate(&batch, &[0])),
+        ("one vote twice", certificate(&batch, &[0, 0])),
+        ("a false signature", forge::certificate(&[own.clone(), unsigned])),
+        ("a refused payment", forge::certificate(&[own.clone(), forge::vote(1, &batch, |index| index == 0)])),
+        ("too few payments", forge::certificate(&[0, 1].map(of_one_payment))),
+        ("another batch", certificate(&other, &[0, 1])),
+    ] {
+        assert!(!passes(&lab, spared, lie), "{case}");
+    }
+    assert!(!passes(&lab, NodeId::follower(spared.shard), whole), "a follower verifies every payer");
+    let four = Lab::with(0, 4);
+    assert!(!passes(&four, four.places[3].id, certificate(&forged(&four), &[0, 1, 2])), "so do larger committees");
+}
+
+/// With two leaked keys, a vote or a batch of its own would make the third replica vouch for a forged payment.
+#[test]
+fn a_replica_never_votes_for_payers_that_it_has_not_verified() {
+    let mut lab = Lab::new(0);
+    let batch = forged(&lab);
+    lab.hand(0, 2, Message::Certificate(Box::new(certificate(&batch, &[0, 1]))));
+    lab.hand(0, 2, Message::Batch(Box::new(batch.clone()), None));
+    assert!(lab.is_refused(0, 2, Message::Batch(Box::new(batch), None)), "the second copy is verified");
+    lab.restart(2);
+    lab.pass(5_000_000);
+    let vouches = |mail: &Mail| mail.from == 2 && matches!(mail.message, Message::Vote(..) | Message::Batch(..));
+    assert!(!lab.mail.iter().any(vouches), "{:?}", lab.mail);
 }
 
 /// More batches than a replica keeps hints for.

@@ -17,9 +17,11 @@ The StatefulSet of a replica, the followers or the faucet. Takes a dictionary:
 {{- $service := printf "%s-%s" $release.Name .component }}
 {{- $inNamespace := printf "%s.%s" $service $release.Namespace }}
 {{- $hosts := concat (list $service $inNamespace (print $inNamespace ".svc") (print $inNamespace ".svc.cluster.local")) $values.hosts }}
+{{- if .seat }}{{ $hosts = append $hosts (printf "%s-%s-rpc" $release.Name .name) }}{{ end }}
 {{- /* The state is in a folder of its own, because the volume's root belongs to the cluster. */}}
 {{- $env := dict "SMT_STATE" "/state/node" "SMT_RPC_ADDR" "0.0.0.0:9401" "SMT_MOUNTED_SECRETS" "true" }}
 {{- $env = merge $env (dict "SMT_RPC_ALLOWED_HOSTS" (join "," $hosts) "SMT_RPC_PROXIES" (join "," $values.proxies)) }}
+{{- with $own.exempt }}{{ $_ := set $env "SMT_RPC_EXEMPT" (join "," .) }}{{ end }}
 {{- $env = mergeOverwrite $env $values.settings $own.settings (dig "seat" "settings" dict .) -}}
 apiVersion: apps/v1
 kind: StatefulSet

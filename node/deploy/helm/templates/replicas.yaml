@@ -32,6 +32,19 @@ spec:
     {{- $labels | nindent 4 }}
     smt-node/replica: {{ quote $name }}
   ports: [{name: peers, port: {{ $seat.port }}, targetPort: peers}]
+{{- /* A load generator has to reach each replica's endpoint by itself. The Service above may be public, so it must not have that port. */}}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $.Release.Name }}-{{ $name }}-rpc
+  labels: {{- $labels | nindent 4 }}
+spec:
+  clusterIP: None
+  selector:
+    {{- $labels | nindent 4 }}
+    smt-node/replica: {{ quote $name }}
+  ports: [{name: rpc, port: 9401, targetPort: rpc}]
 {{- end }}
 {{- end }}
 {{- if not $names }}{{ fail (printf "the address book has no seat of the operator %q" $operator) }}{{ end }}

@@ -161,7 +161,7 @@ impl Book {
         }
         let why = if amount.0 > own_left {
             let (name, Taken { amount, payments }) = (network_name(network), taken);
-            format!("{name} has had {amount} in {payments} payments, and gets at most {max} in {payments_max} a day")
+            format!("{name} has had {amount} in {payments} payment(s), and gets at most {max} in {payments_max} a day")
         } else {
             "the faucet has reached today's limit for all clients together".to_owned()
         };

@@ -4,7 +4,7 @@
 //! graceful shutdown need our own accept loop, and `axum::serve` offers none of them.
 
 use super::dispatch::{Caller, Dispatcher, body_too_large, failure};
-use super::proxies::Proxies;
+use super::proxies::{self, Networks};
 use super::stall::StallLimit;
 use super::{origin, pages, socket, threads};
 use crate::clients::{Budget, Client, Payer, Place, Places};
@@ -130,7 +130,8 @@ impl Listener {
         let shared = Arc::new(Shared {
             open: AtomicUsize::new(0),
             places: Places::new(config.connections_per_address_max),
-            proxies: Proxies::new(&config.proxies),
+            proxies: Networks::new(&config.proxies),
+            exempt: Networks::new(&config.exempt),
             dispatcher: Arc::new(Dispatcher::new(backend, config)),
             admin: self.admin,
             stop: stop.clone(),
@@ -179,7 +180,8 @@ struct Shared {
     /// The number of connections.
     open: AtomicUsize,
     places: Arc<Places>,
-    proxies: Proxies,
+    proxies: Networks,
+    exempt: Networks,
     dispatcher: Arc<Dispatcher>,
     admin: Option<Admin>,
     stop: CancellationToken,
@@ -231,7 +233,7 @@ async fn accept(listener: tokio::net::TcpListener, shared: Arc<Shared>, alive: m
         let (ip, evicted) = (peer.ip().to_canonical(), CancellationToken::new());
         let (clients, is_proxy) = (&shared.dispatcher.clients, shared.proxies.has(ip));
         let memory = Share::of(&clients.memory);
-        let client = clients.client(ip, ip.is_loopback() && !is_proxy, &memory);
+        let client = clients.client(ip, (ip.is_loopback() || shared.exempt.has(ip)) && !is_proxy, &memory);
         // The time of a proxy's connection is charged by request, to the client that each names.
         let payer = if is_proxy { Payer::Node } else { client.paying(Budget::Connections) };
         match payer.run(|| shared.admit((!is_proxy).then_some(ip), &evicted)) {
@@ -335,8 +337,10 @@ async fn identify(request: Request<Incoming>, peer: &Arc<Peer>) -> Response<Body
     if !peer.is_proxy {
         return handle(request, peer, peer.client.clone(), None).await;
     }
-    let ip = peer.shared.proxies.client(peer.client.ip, request.headers());
-    let client = peer.shared.dispatcher.clients.client(ip, false, &peer.memory);
+    // An unknown client counts as the proxy, but is never exempt, because the proxy may be in an exempt network.
+    let known = proxies::client(&peer.shared.proxies, peer.client.ip, request.headers());
+    let (ip, is_free) = (known.unwrap_or(peer.client.ip), known.is_some_and(|ip| peer.shared.exempt.has(ip)));
+    let client = peer.shared.dispatcher.clients.client(ip, is_free, &peer.memory);
     match peer.shared.place_for(ip, &peer.evicted) {
         Ok(place) => {
             client.paying(Budget::Connections).meter(Box::pin(handle(request, peer, client, Some(place)))).await

@@ -80,6 +80,7 @@ impl Accounts {
         params: schema::AccountHistory,
     ) -> Result<schema::History, RpcError> {
         let address = self.node.address(&params.address)?;
+        self.check_histories()?;
         // Rows of a later cut may be written in part, and a client that follows the account would skip the others.
         let indexed = self.until_indexed().await?;
         let later = archive::paid_key(&address, Epoch(indexed.0.saturating_add(1)), Seq(0));
@@ -95,7 +96,7 @@ impl Accounts {
         let before = params.before.as_deref().map(|text| cursor("before", text)).transpose()?;
         let after = params.after.as_deref().filter(|text| !text.is_empty());
         let after = after.map(|text| cursor("after", text)).transpose()?;
-        let (pruned, mut range) = (self.node.pruned(), KeyRange::prefix(&address.0).before(&later));
+        let (pruned, mut range) = (self.first_listed(), KeyRange::prefix(&address.0).before(&later));
         if let Some((epoch, key)) = &before {
             if *epoch < pruned {
                 return Err(node::pruned("older payments were deleted here", pruned));
@@ -128,7 +129,7 @@ impl Accounts {
         let read = || rows.iter().filter_map(|(key, value)| Some((key, reader.entry(key, value)?))).collect();
         let entries: Vec<(&Vec<u8>, HistoryEntry)> = tokio::task::block_in_place(read);
         // Some may have been deleted while they were read.
-        let (pruned, first_kept) = (self.node.pruned(), self.node.first_kept());
+        let (pruned, first_kept) = (self.first_listed(), self.first_complete());
         if after.as_ref().is_some_and(|(epoch, _)| *epoch < first_kept) {
             return Err(node::pruned("payments after this cursor may have been deleted here", first_kept));
         }
@@ -158,6 +159,23 @@ impl Accounts {
         });
         let first_epoch = Some(first_kept).filter(|first| first.0 > 0).map(|first| Decimal(first.0));
         Ok(schema::History { entries: entries.collect(), next, first_epoch })
+    }
+
+    /// Fails on a node whose operator has turned account histories off.
+    pub(super) fn check_histories(&self) -> Result<(), RpcError> {
+        let text = "this node keeps no account histories (`account_histories` is false), and has found no replica of the shard that \
+                    does; ask an endpoint that keeps them";
+        if self.node.handle.has_histories { Ok(()) } else { Err(RpcError::new(ErrorKind::NotAvailable, text)) }
+    }
+
+    /// The first epoch whose payments appear in histories.
+    fn first_listed(&self) -> Epoch {
+        self.node.pruned().max(archive::histories_since(&self.node.committed()))
+    }
+
+    /// The first epoch from which on histories have no gaps.
+    pub(super) fn first_complete(&self) -> Epoch {
+        self.node.first_kept().max(self.first_listed())
     }
 
     /// The payment at an old slot, from the payer's history; `None` if that was deleted.

@@ -50,7 +50,8 @@ impl Lookup {
         if first.seq >= cut_seq {
             return Err(RpcError::new(ErrorKind::NotYet, text));
         }
-        match (tokio::task::block_in_place(|| self.voided_in(&first)), self.node.first_kept()) {
+        self.accounts.check_histories()?;
+        match (tokio::task::block_in_place(|| self.voided_in(&first)), self.accounts.first_complete()) {
             (Some(epoch), _) => Ok(PayerReceipts { void: Some(self.prove_slot(first, epoch).await?), ..page }),
             (None, Epoch(0)) => Err(RpcError::new(ErrorKind::NotYet, text)),
             (None, first_kept) => Err(node::pruned(&text, first_kept)),

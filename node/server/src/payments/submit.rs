@@ -150,7 +150,7 @@ impl Gateway {
                     slot.seq
                 );
                 let details = std::mem::take(&mut error.details);
-                *error = node::pruned(&text, self.node.first_kept());
+                *error = node::pruned(&text, self.accounts.first_complete());
                 error.details.extend(details);
             }
         }

@@ -3,7 +3,7 @@
 use crate::metrics::{CoreSample, PeerSample, Sample};
 use crate::node::Node;
 use crate::status::health::Signs;
-use smt_base::resources::Process;
+use smt_base::resources::{Process, thread_cpu_s};
 use smt_consensus::Ledger as _;
 use smt_consensus::budget::Cost;
 use std::time::{Duration, Instant};
@@ -44,6 +44,7 @@ pub(crate) async fn measure(node: &Node, signs: Signs) -> Sample {
         hierarchy_age_s: hierarchy_age_s(node),
         uptime_s: node.view.clock.uptime_ms() as f64 / 1e3,
         process: Process::read(),
+        threads: thread_cpu_s(),
         ..Sample::default()
     }
 }

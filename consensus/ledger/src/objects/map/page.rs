@@ -16,8 +16,8 @@ const HEAD_BYTES: usize = 9;
 const SHORT_MAX: u8 = 64;
 const LONG: u8 = u8::MAX;
 
-/// Rows in the order of their keys. A page never changes.
-#[derive(Default)]
+/// Rows in the order of their keys. A page changes only while no copy of the map shares it.
+#[derive(Clone, Default)]
 pub(super) struct Page {
     bytes: Box<[u8]>,
     /// In the order of their rows.
@@ -146,9 +146,31 @@ impl Page {
         })
     }
 
-    /// The page with a row set or removed, and whether the key was there before.
-    pub(super) fn with(&self, key: &[u8], value: Option<Value<'_>>) -> (Page, bool) {
-        let Place { mut rows, value: old, shared } = self.seek(key);
+    /// Sets or removes a row. If the key was there before, it calls `on_old` with the old value and returns true.
+    pub(super) fn set(
+        page: &mut Arc<Page>,
+        key: &[u8],
+        value: Option<Value<'_>>,
+        on_old: &mut dyn FnMut(&[u8]),
+    ) -> bool {
+        let place = page.seek(key);
+        let was_there = place.value.inspect(|old| on_old(old.bytes())).is_some();
+        match (place.value, value) {
+            // Counters keep their length, and most calls change several.
+            (Some(Value::Short(old)), Some(Value::Short(new))) if old.len() == new.len() => {
+                let mut later = place.rows;
+                later.next();
+                let end = page.bytes.len() - later.bytes.len();
+                Arc::make_mut(page).bytes[end - new.len()..end].copy_from_slice(new);
+            }
+            _ => *page = Arc::new(page.with(place, key, value)),
+        }
+        was_there
+    }
+
+    /// The page with a row set or removed. `place` is that of its key.
+    fn with(&self, place: Place<'_>, key: &[u8], value: Option<Value<'_>>) -> Page {
+        let Place { mut rows, value: old, shared } = place;
         let front = self.before(&rows);
         if old.is_some() {
             rows.next();
@@ -157,7 +179,7 @@ impl Page {
         let next = if old.is_some() == value.is_some() { None } else { rows.next() };
         let next = next.map(|row| (row.key(key), row.value));
         let middle = [value.map(|value| (key, value)), next.as_ref().map(|(key, value)| (&key[..], *value))];
-        (Page::join(&front, &key[..shared], middle.into_iter().flatten(), &rows), old.is_some())
+        Page::join(&front, &key[..shared], middle.into_iter().flatten(), &rows)
     }
 
     /// Its halves, and the shortest key that is above the first and not above the second. `None` if it has fewer than two rows.
@@ -224,7 +246,7 @@ impl Page {
 }
 
 /// The length of the longest common prefix.
-fn common(a: &[u8], b: &[u8]) -> usize {
+pub(super) fn common(a: &[u8], b: &[u8]) -> usize {
     let words = a.as_chunks::<8>().0.iter().zip(b.as_chunks::<8>().0);
     let whole = 8 * words.take_while(|(a, b)| a == b).count();
     whole + a[whole..].iter().zip(&b[whole..]).take_while(|(a, b)| a == b).count()

@@ -26,7 +26,7 @@ const SHOWN_CHARS_MAX: usize = 200;
 
 /// Arguments as the command line has them, one for each of the method's. Texts, addresses, bytes and words are taken as they are, the rest is JSON.
 /// Options at the end may be left out.
-pub(super) fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<Vec<u8>, String> {
+pub fn arguments(method: &Method, given: &[String], hrp: Hrp) -> Result<Vec<u8>, String> {
     let missing = method.arguments.get(given.len()..);
     if !missing.is_some_and(|missing| missing.iter().all(|named| matches!(named.of, Type::Option { .. }))) {
         let wanted: Vec<String> =
@@ -75,7 +75,7 @@ fn such_as(fields: &[Named]) -> String {
 }
 
 /// Cuts a long text, and adds its length.
-pub(super) fn shortened(text: &str) -> String {
+pub fn shortened(text: &str) -> String {
     let start: String = text.chars().take(SHOWN_CHARS_MAX).collect();
     if start.len() == text.len() { start } else { format!("{start}… ({} characters)", text.chars().count()) }
 }
@@ -291,14 +291,14 @@ fn float(text: &str) -> Option<f64> {
 }
 
 /// Reads a value. What does not fit its type is shown as hex.
-pub(super) fn read(of: &Type, bytes: &[u8], hrp: Hrp) -> Value {
+pub fn read(of: &Type, bytes: &[u8], hrp: Hrp) -> Value {
     let mut rest = bytes;
     let value: Option<Cbor> = ciborium::from_reader(&mut rest).ok().filter(|_| rest.is_empty());
     value.and_then(|value| show(of, &value, hrp)).unwrap_or_else(|| json!({ "hex": hex::encode(bytes) }))
 }
 
 /// Reads the arguments of a method, in their order.
-pub(super) fn read_arguments(method: &Method, bytes: &[u8], hrp: Hrp) -> Value {
+pub fn read_arguments(method: &Method, bytes: &[u8], hrp: Hrp) -> Value {
     read(&Type::Tuple { tuple: method.arguments.iter().map(|named| named.of.clone()).collect() }, bytes, hrp)
 }
 
@@ -368,7 +368,7 @@ fn show_plain(of: Plain, value: &Cbor, hrp: Hrp) -> Option<Value> {
 }
 
 /// An answer for people, in one line: a text without quotes, and `done` if the method has no answer.
-pub(super) fn text(of: &Type, answer: &Value) -> String {
+pub fn text(of: &Type, answer: &Value) -> String {
     match answer {
         Value::Null if *of == Type::Plain(Plain::Unit) => "done".into(),
         Value::String(text) => one_line(text),

@@ -1,0 +1,58 @@
+//! The keys that separate the children of a branch, laid out for searching.
+//!
+//! Keys begin with an address, so neighbours share long prefixes, and each lies in an allocation of its own. A search compares the prefix
+//! that all bounds share once, and then eight more bytes of each as a number. Only ties read the keys themselves. Graefe calls this "poor
+//! man's normalized keys" (Modern B-Tree Techniques, 2011).
+
+use super::page::common;
+use std::cmp::Ordering;
+use std::ops::Deref;
+use std::sync::Arc;
+
+/// Ascending keys.
+pub(super) struct Bounds {
+    keys: Box<[Arc<[u8]>]>,
+    /// The length of the prefix that all keys share.
+    shared: usize,
+    /// The [`head`] of each key behind that prefix.
+    heads: Box<[u64]>,
+}
+
+/// The first eight bytes, padded with zeros. Of two strings, the one with the smaller head is the smaller.
+fn head(bytes: &[u8]) -> u64 {
+    let padded = || std::array::from_fn(|index| bytes.get(index).copied().unwrap_or(0));
+    u64::from_be_bytes(bytes.first_chunk().copied().unwrap_or_else(padded))
+}
+
+impl Bounds {
+    pub(super) fn new(keys: Vec<Arc<[u8]>>) -> Arc<Bounds> {
+        let shared = keys.first().zip(keys.last()).map_or(0, |(first, last)| common(first, last));
+        let heads = keys.iter().map(|key| head(&key[shared..])).collect();
+        Arc::new(Bounds { keys: keys.into(), shared, heads })
+    }
+
+    /// The number of keys that are not greater than `key`.
+    pub(super) fn count_up_to(&self, key: &[u8]) -> usize {
+        let Some(first) = self.keys.first() else { return 0 };
+        let (prefix, rest) = key.split_at(self.shared.min(key.len()));
+        match prefix.cmp(&first[..self.shared]) {
+            Ordering::Less => 0,
+            Ordering::Greater => self.keys.len(),
+            Ordering::Equal => {
+                let own = head(rest);
+                // Counting has no branches that the processor could mispredict.
+                let less = self.heads.iter().filter(|head| **head < own).count();
+                let up_to = self.heads.iter().filter(|head| **head <= own).count();
+                less + self.keys[less..up_to].partition_point(|bound| **bound <= *key)
+            }
+        }
+    }
+}
+
+impl Deref for Bounds {
+    type Target = [Arc<[u8]>];
+
+    fn deref(&self) -> &[Arc<[u8]>] {
+        &self.keys
+    }
+}
