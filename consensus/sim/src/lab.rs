@@ -188,7 +188,7 @@ impl Lab {
             id: node.id,
             store: node.store.clone(),
             replica: node.replica.as_ref().map(|replica| replica.copy(Box::new(StandIn::new(node.machine.keys)))),
-            machine: node.machine.copy(),
+            machine: node.machine.copy(&self.shape),
             ahead_us: node.ahead_us,
             is_slow: node.is_slow,
             jobs: node.jobs.clone(),

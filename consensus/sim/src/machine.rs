@@ -34,10 +34,12 @@ impl Machine {
         Machine { seat, keys, next_keys: None, gate }
     }
 
-    /// The same once more. What one of the two learns, the other does not.
+    /// The same once more. What one of the two learns, the other does not. A clone of a gate would share its memory of certificates, so the
+    /// copy gets a new gate, which remembers none.
     #[must_use]
-    pub fn copy(&self) -> Machine {
-        Machine { gate: self.gate.clone().sharing(self.gate.roster().copy()), ..*self }
+    pub fn copy(&self, shape: &Shape) -> Machine {
+        let Machine { gate, .. } = Machine::new(shape, self.seat, self.keys);
+        Machine { gate: gate.sharing(self.gate.roster().copy()), ..*self }
     }
 
     /// Starts from a store: the gate forgets what the store does not have.
