@@ -31,6 +31,8 @@ class Header:
 
     home: bytes
     epoch: int
+    #: The time of its cut, in microseconds since 1970.
+    time_us: int
     state_root: bytes
     committee: int
     next: int
@@ -41,12 +43,13 @@ class Header:
         start = reader.at
         home, epoch = reader.take(9), reader.number(8)
         _predecessor, state_root = reader.take(32), reader.take(32)
-        _supply_and_clocks = reader.take(8 + 32 + 8 + 17)
+        _supply_and_clocks, time_us, _rest_of_time = reader.take(8 + 32 + 8), reader.number(8), reader.take(9)
         committee, following = int.from_bytes(reader.take(32)), int.from_bytes(reader.take(32))
         _rules, more, level = reader.take(2), reader.number(32), reader.count(LEVEL_MAX)
         need(more == 0 and level == home[4], "a header is malformed")
         _levels_and_links = reader.take(80 * level + 32)
-        return Header(home, epoch, state_root, committee, following, digest("smt 2026-11-20 snapshot header", reader.since(start)))
+        name = digest("smt 2026-11-20 snapshot header", reader.since(start))
+        return Header(home, epoch, time_us, state_root, committee, following, name)
 
 
 @dataclass(frozen=True)

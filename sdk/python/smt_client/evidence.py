@@ -3,7 +3,9 @@
 Each function makes one attempt.
 """
 
+import asyncio
 import contextlib
+import time
 from collections.abc import Iterator
 
 from . import history_receipt, proofs
@@ -19,6 +21,10 @@ from .reply import Reply, unhex
 
 #: The node waits so long in one request for an outcome. After that, the next endpoint gets its turn.
 _OUTCOME_WAIT_MS = 8000
+#: An account proof allows a run until it is this old, plus two epochs.
+_PROOF_AGE_SECONDS_MAX = 60
+#: Longest wait for that proof. A node waits as long for a cut that is executing.
+_PROOF_WAIT_SECONDS_MAX = 2
 
 
 async def receipt(endpoints: Endpoints, network: Network, id: str) -> Payment:
@@ -89,9 +95,16 @@ class Evidence:
 
     async def next_seq(self) -> int:
         """The account's next seq in a certified state. The current one may be higher, never lower."""
-        reply = await self._endpoints.ask("smt_getProof", address=address_text(self._account, self._network.prefix))
-        with _from_endpoint():
-            return proofs.next_seq(reply.hex("proof"), (await self._certified(reply)).state_root, self._account, self._network.level)
+        return (await self._account_proof())[0]
+
+    async def is_recently_unused(self, seq: int) -> bool:
+        """Whether the endpoint proves that `seq` was unused a short time ago, by this device's clock."""
+        try:
+            async with asyncio.timeout(_PROOF_WAIT_SECONDS_MAX):
+                next_seq, header = await self._account_proof()
+        except (SmtError, TimeoutError):
+            return False
+        return next_seq <= seq and time.time() - header.time_us / 1e6 <= _PROOF_AGE_SECONDS_MAX + 2 * self._network.epoch_ms / 1000
 
     async def epoch(self) -> int:
         """An epoch of the account's shard that has passed."""
@@ -122,6 +135,13 @@ class Evidence:
         with _from_endpoint():
             header = await self._certified(reply)
             return proofs.consumer(reply.hex("proof"), header.state_root, header.epoch, self._account, seq)
+
+    async def _account_proof(self) -> tuple[int, Header]:
+        """The account's next seq, and the certified header of that state."""
+        reply = await self._endpoints.ask("smt_getProof", address=address_text(self._account, self._network.prefix))
+        with _from_endpoint():
+            header = await self._certified(reply)
+            return proofs.next_seq(reply.hex("proof"), header.state_root, self._account, self._network.level), header
 
     async def _certified(self, reply: Reply) -> Header:
         header = Header.read(reader := Reader(reply.hex("header")))

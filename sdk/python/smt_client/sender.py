@@ -12,7 +12,9 @@
 
 Several requests with keys follow these rules together, as a *run*: their payments get consecutive seqs, one search, one transaction and one
 submission. A single payment is a run of one. An endpoint can name an old seq, which hides later payments from the search. Then a run of one
-loses its seq, but the end of a longer one would be paid. So a longer one needs `Sender.is_current`.
+loses its seq, but the end of a longer one would be paid. So a longer one needs `Sender.is_current`. That may rest on an old receipt, because
+a key determines its nonce. So the run also needs a recent account proof whose next seq is not above the run's first. Until then, payments go
+one at a time.
 """
 
 import contextlib
@@ -71,7 +73,7 @@ class Sender:
         self.is_current = False
 
     async def prepare(self, requests: Requests, period: float, claims: contextlib.ExitStack, wait: Wait) -> tuple[list[Entry], bool]:
-        """Returns the existing payments of some requests and True, or else signs and stores one for the first, or for each if `is_current`.
+        """Returns the existing payments of some requests and True, or else signs and stores one for the first, or for each if a run is safe.
 
         It claims a keyless one.
         """
@@ -86,8 +88,9 @@ class Sender:
                     # If this journal has lost a seq to such a payment, it has no place for it. A later call finds it by searching again.
                     await self.store.adopt(found)
                     return found, True
+                is_run = self.is_current and len(requests) > 1 and await self.evidence.is_recently_unused(next_seq)
                 entries = []
-                for seq, (key, terms) in enumerate(list(requests.items())[: None if self.is_current else 1], next_seq):
+                for seq, (key, terms) in enumerate(list(requests.items())[: None if is_run else 1], next_seq):
                     record = Record(self.network.number, self.payer, seq, terms, nonces[key])
                     entries.append(Entry(record, record.encode() + await signature(self._signer, self.payer, record.id), key))
                     if key is None:

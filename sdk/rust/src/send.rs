@@ -13,8 +13,9 @@
 //!
 //! Several requests with keys go through these steps together, as a *run*: their payments get consecutive seqs, one search, one record and one
 //! submission. A single payment is a run of one. An endpoint can name an old seq, which hides later payments from the search. Then a run of
-//! one loses its seq, but the end of a longer one would be paid. So a longer one is signed only after a new payment of this call
-//! is final, and only directly after a paid seq of this journal.
+//! one loses its seq, but the end of a longer one would be paid. So a longer one is signed only after a payment that this call has signed is
+//! final, and only directly after a paid seq of this journal. That payment's receipt may be old, because a key determines its nonce. So
+//! the run also needs a recent account proof whose next seq is not above the run's first. Until then, payments go one at a time.
 //!
 //! **Trust.** A lying endpoint could claim that a payment is void, or that its seq went to another one, so that the user pays again. It
 //! could also name a next seq that is too high, so that a signed payment stays behind and can be used later. So both count only if the
@@ -32,6 +33,7 @@ pub use reply::await_reply;
 use crate::endpoint::{Endpoint, Query};
 use crate::error::field;
 use crate::journal::{Entry, Journal, JournalError, LockedJournal, Plan, PlanError, State, plan};
+use crate::lane::now_us;
 use crate::network::NextSeq;
 use crate::signer::Checked;
 use crate::{Error, Network, Signer};
@@ -41,9 +43,16 @@ use smt_types::payment::FormError;
 use smt_types::{Address, Amount, Bounded, Payment, PaymentId, Seq, SignedPayment, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
+use std::time::Duration;
 
 /// Most payments by which an endpoint's balance is corrected. It bounds the work that an endpoint can cause.
 const UNAPPLIED_MAX: usize = 1_000;
+
+/// An account proof allows a run until it is this old, plus two epochs.
+const PROOF_AGE_MAX: Duration = Duration::from_secs(60);
+
+/// Longest wait for that proof. A node waits as long for a cut that is executing.
+const PROOF_WAIT_MAX: Duration = Duration::from_secs(2);
 
 type Result<T> = std::result::Result<T, SendError>;
 
@@ -264,7 +273,7 @@ impl Sender<'_> {
         Ok(before)
     }
 
-    /// Signs and sends a new payment for the first request, or for each if the run is current, unless another device has made some.
+    /// Signs and sends a new payment for the first request, or for each if a run is safe, unless another device has made some.
     async fn pay(
         &self,
         lock: LockedJournal,
@@ -279,7 +288,8 @@ impl Sender<'_> {
             return Ok(marked(self.adopt(lock, found, patience).await?, true, resent));
         }
         let (public, mut payments) = (signer.public().map_err(SendError::Signer)?, Vec::new());
-        for (at, request) in (0..).zip(requests).take(if run.is_current { RUN_MAX } else { 1 }) {
+        let is_run = run.is_current && requests.len() > 1 && self.is_recently_unused(&public.address(), sign_at).await;
+        for (at, request) in (0..).zip(requests).take(if is_run { RUN_MAX } else { 1 }) {
             let key = request.idempotency_key.as_deref();
             payments.push(Payment {
                 network: self.network.genesis().network,
@@ -420,6 +430,14 @@ impl Sender<'_> {
     async fn shown_next(&self, payer: &Address) -> Option<NextSeq> {
         let reply = self.endpoint.ask(Query::Proof(self.show(payer))).await.ok()?;
         self.network.next_seq(self.endpoint, payer, &reply).await.ok()
+    }
+
+    /// Whether the endpoint proves that `seq` was unused a short time ago, by this device's clock. It makes one attempt.
+    async fn is_recently_unused(&self, payer: &Address, seq: Seq) -> bool {
+        let Ok(Some(next)) = tokio::time::timeout(PROOF_WAIT_MAX, self.shown_next(payer)).await else { return false };
+        let epochs = Duration::from_millis(self.network.genesis().epoch_ms.into()).saturating_mul(2);
+        let age = Duration::from_micros(now_us().saturating_sub(next.time_us));
+        next.seq <= seq && age <= PROOF_AGE_MAX.saturating_add(epochs)
     }
 
     async fn account(&self, payer: &Address, patience: Patience) -> Result<Said> {

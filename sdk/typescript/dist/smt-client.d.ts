@@ -933,8 +933,8 @@ declare class Wallet {
      * Makes many payments, much faster than `pay` would, and returns the payment or the error of each, in the order of the list. Repeat the
      * call until no error is retryable: with one journal, no idempotency key is paid twice.
      *
-     * It signs, stores and submits up to 1,000 payments at once. So do not use the same keys on another device meanwhile, because a signed
-     * payment cannot be withdrawn.
+     * It signs, stores and submits up to 1,000 payments at once. A signed payment cannot be withdrawn, so finish a list with the journal
+     * that began it. Use its keys with another journal only two minutes after that.
      *
      * It throws only if it has signed nothing. It first checks each payout, and that the account can afford all that are unpaid. For an
      * invalid one, the details have its `index`.

@@ -21,7 +21,7 @@ import { bytesOf, isHex, need, verifying } from "./reader.js";
 import { type FinalPayment, readReceipt } from "./receipt.js";
 import { listField, u64Field } from "./reply.js";
 import { type Found, Search } from "./search.js";
-import type { Deadline } from "./wait.js";
+import { Deadline } from "./wait.js";
 
 /** What has become of a payment, with proof. */
 export type Outcome = FinalPayment | typeof VOID;
@@ -55,6 +55,10 @@ export const RUN_MAX = 1000;
 const CALLS_MAX = 400;
 /** A submission that fails as a whole may be too long for the endpoint, so the next one has half as many payments, down to this number. */
 const PART_MIN = 16;
+/** An account proof allows a run until it is this old, plus two epochs. */
+const PROOF_AGE_MS_MAX = 60_000;
+/** Longest wait for that proof. A node waits as long for a cut that is executing. */
+const PROOF_WAIT_MS_MAX = 2000;
 /** With these errors an endpoint claims that the payment's seq is taken. */
 const TAKEN = ["seq_used", "void", "seq_conflict", "pruned"];
 
@@ -89,7 +93,7 @@ export class Sender {
       const account = await this.#ask(proven, deadline);
       if (account.nextSeq === proven) return account;
       // A proof takes an epoch if the key has just been used elsewhere.
-      const shown = await this.#provenNextSeq(deadline);
+      const { nextSeq: shown } = await this.#proven(deadline);
       if (shown > proven) proven = shown;
       if (account.nextSeq === proven) return account;
       throw new SmtError("unproven", `the endpoint names ${account.nextSeq} as the account's next seq, but ${proven} is proven`, true);
@@ -97,6 +101,12 @@ export class Sender {
     const account = await this.#connection.repeat(() => attempt().catch(distrust), deadline);
     await this.#certifier.keep();
     return account;
+  }
+
+  /** Whether the endpoint proves that `seq` was unused a short time ago, by this device's clock. It makes one attempt. */
+  async isRecentlyUnused(seq: bigint, { signal, leftMs }: Deadline): Promise<boolean> {
+    const shown = await this.#proven(new Deadline({ signal, timeout: Math.min(leftMs, PROOF_WAIT_MS_MAX) })).catch(() => undefined);
+    return shown !== undefined && shown.nextSeq <= seq && Date.now() - shown.timeMs <= PROOF_AGE_MS_MAX + 2 * this.network.epochMs;
   }
 
   /** The payments with these nonces that other devices have made below the seq `next`. Throws `outcome_unknown` if the search is incomplete. */
@@ -132,7 +142,7 @@ export class Sender {
     const delivery = deliveryOf(entries.slice(-1), entries);
     const { id, seq } = entries.at(-1)!.payment;
     const passed = async (error: unknown) => {
-      if (isKind(error, "pruned") && (await this.#provenNextSeq(deadline)) > seq) return undefined;
+      if (isKind(error, "pruned") && (await this.#proven(deadline)).nextSeq > seq) return undefined;
       throw error;
     };
     await this.log.sync();
@@ -250,9 +260,12 @@ export class Sender {
     throw new SmtError("behind", `the endpoint has not applied the account's last payment yet${hint}`, true);
   }
 
-  async #provenNextSeq(deadline: Deadline): Promise<bigint> {
+  /** The account's next seq in a certified state, and the time of that state. */
+  async #proven(deadline: Deadline): Promise<{ nextSeq: bigint; timeMs: number }> {
     const reply = await this.#connection.call("smt_getProof", { address: this.address }, deadline);
-    return provenAccount(bytesOf(reply.proof), await this.#certifier.header(reply, deadline), this.#account, this.network.level).nextSeq;
+    const header = await this.#certifier.header(reply, deadline);
+    const { nextSeq } = provenAccount(bytesOf(reply.proof), header, this.#account, this.network.level);
+    return { nextSeq, timeMs: Number(header.timeUs / 1000n) };
   }
 }
 

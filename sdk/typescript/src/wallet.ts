@@ -89,7 +89,8 @@ type Requests = Map<string | undefined, Terms>;
 
 /**
  * An endpoint can name an old seq, which hides later payments from the search for keys. Then a run of one loses its seq, but the end of a
- * longer one would be paid. So a longer one needs `isCurrent`.
+ * longer one would be paid. So a longer one needs `isCurrent`. That may rest on an old receipt, because a key determines its nonce. So the
+ * run also needs a recent account proof whose next seq is not above the run's first. Until then, payments go one at a time.
  */
 interface Footing {
   /** Whether a payment that this call has signed is final, and no seq has gone to another journal or become void since. */
@@ -220,8 +221,8 @@ export class Wallet {
    * Makes many payments, much faster than `pay` would, and returns the payment or the error of each, in the order of the list. Repeat the
    * call until no error is retryable: with one journal, no idempotency key is paid twice.
    *
-   * It signs, stores and submits up to 1,000 payments at once. So do not use the same keys on another device meanwhile, because a signed
-   * payment cannot be withdrawn.
+   * It signs, stores and submits up to 1,000 payments at once. A signed payment cannot be withdrawn, so finish a list with the journal
+   * that began it. Use its keys with another journal only two minutes after that.
    *
    * It throws only if it has signed nothing. It first checks each payout, and that the account can afford all that are unpaid. For an
    * invalid one, the details have its `index`.
@@ -490,7 +491,7 @@ export class Wallet {
     throw new SmtError("insufficient_funds", `the account has ${balance}, ${needs} ${fees}`);
   }
 
-  /** Continues the earlier payments of some requests, or else signs and stores a new one for the first, or for each if `isCurrent`. */
+  /** Continues the earlier payments of some requests, or else signs and stores a new one for the first, or for each if a run is safe. */
   async #choose(sender: Sender, requests: Requests, footing: Footing, periodMs: number, deadline: Deadline): Promise<Chosen> {
     const { log, network } = sender;
     for (;;) {
@@ -504,9 +505,10 @@ export class Wallet {
       const before = last?.entries.at(-1);
       footing.isCurrent &&= before?.payment.seq === account.nextSeq - 1n && isPaid((await log.outcomes([before])).get(before));
       if (found.length > 0) return { entries: await log.adopt(found), replayed: true };
+      const isRun = footing.isCurrent && requests.size > 1 && (await sender.isRecentlyUnused(account.nextSeq, deadline));
       const sign = async () => {
         const signed: Keyed[] = [];
-        for (const [key, terms] of [...requests].slice(0, footing.isCurrent ? RUN_MAX : 1)) {
+        for (const [key, terms] of [...requests].slice(0, isRun ? RUN_MAX : 1)) {
           deadline.check();
           const record = paymentRecord(network.network, this.#publicKey, account.nextSeq + BigInt(signed.length), terms, nonces.get(key));
           signed.push({ payment: readPayment(new Reader(await signRecord(this.#signer, PAYMENT_CONTEXT, record))), key });

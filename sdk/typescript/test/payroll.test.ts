@@ -3,16 +3,24 @@ import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { whole } from "../src/certifier.js";
+import { readHeader } from "../src/committee.js";
 import { addressBytes, signRecord } from "../src/key.js";
 import { PAYMENT_CONTEXT, paymentRecord } from "../src/payment.js";
+import { provenAccount } from "../src/proof.js";
+import { bytesOf } from "../src/reader.js";
 import { env, launch, random, skip, skipCompiler, skipPython } from "./dev.js";
-import { ask, Endpoint, readPayment, reply } from "./endpoint.js";
+import { ask, type Call, Endpoint, readPayment, reply, type Reply } from "./endpoint.js";
 import { type Employer, employers, FUNDS, type Line, payouts } from "./payroll.js";
 import { LANGUAGES } from "./runner.js";
 
 const SEED = Number(process.env.KILL_SEED ?? Date.now() % 100_000);
 /** More than two runs. */
 const LONG = 2100;
+const EPOCH_MS = 1000;
+/** At this age a proof no longer allows a run. */
+const STALE_MS = 60_000 + 2 * EPOCH_MS;
+const REFUSAL: Reply = { error: { code: -32000, message: "a cut is executing", data: { kind: "not_yet", retryable: true } } };
 
 /** Checks that the results are the list's payments, and that the account has made no others but `extra` ones of 1. */
 async function audit(url: string, { address }: Employer, lines: Line[], results: any[], extra = 0) {
@@ -25,14 +33,30 @@ async function audit(url: string, { address }: Employer, lines: Line[], results:
   assert.deepEqual({ next_seq: account.next_seq, balance: account.balance }, wanted);
 }
 
+/** Waits until a certified cut of a network with three shards has an account's payments below `seq`. */
+async function certified(url: string, address: string, seq: bigint) {
+  for (; ; await sleep(100)) {
+    const { proof, header } = await ask(url, "smt_getProof", { address });
+    if (provenAccount(bytesOf(proof), whole(header, readHeader), addressBytes(address), 1).nextSeq >= seq) return;
+  }
+}
+
 test("lists of payments", { skip: skip || skipCompiler }, async (context) => {
-  const { node, urls } = await launch("--shards", "3");
+  const { node, urls } = await launch("--shards", "3", "--epoch-ms", String(EPOCH_MS));
   context.after(() => node.kill("SIGKILL"));
   const url = urls[0]!;
   const employ = await employers(resolve("out/payroll"), url);
   const inEach = async (name: string, work: (language: (typeof LANGUAGES)[number]) => Promise<void>) => {
     for (const language of LANGUAGES) await context.test(`${name}: ${language}`, { skip: language === "python" && skipPython }, () => work(language));
   };
+
+  // These proofs grow old while other tests run.
+  const early = new Map<string, { employer: Employer; result: any }>();
+  for (const language of LANGUAGES) {
+    const employer = await employ(language, url);
+    early.set(language, { employer, result: await ask(url, "smt_getProof", { address: employer.address }) });
+  }
+  const staleAt = Date.now() + STALE_MS;
 
   context.diagnostic(`to repeat the kills: KILL_SEED=${SEED}`);
   await inEach("a list that is killed again and again pays everybody once", async (language) => {
@@ -76,6 +100,63 @@ test("lists of payments", { skip: skip || skipCompiler }, async (context) => {
     endpoint.close();
   });
 
+  /** A new journal starts with the payment that another one has made at seq 0, so it gets a valid receipt. `prove` answers `smt_getProof`. */
+  const replayReceipt = async (employer: Employer, prove: (call: Call) => Reply | Promise<Reply>) => {
+    const [paid, office] = [payouts(3, "paid"), await employer.start(urls)];
+    await audit(url, employer, paid, await office.get("pay many", paid));
+    await certified(url, employer.address, 3n);
+    const endpoint = await new Endpoint(() => urls).listen();
+    // It lies until the wallet has signed at seq 1. A run from there would have the other paid keys at seqs 4 and 5, which are free.
+    endpoint.answer = async (call) => {
+      const seq = endpoint.payments.size;
+      const reply = await (seq < 2 && call.method === "smt_getProof" ? prove(call) : call.honest());
+      if (seq < 2 && call.method === "smt_getAccount") reply.result.next_seq = String(seq);
+      return reply;
+    };
+    const home = await employer.start([endpoint.url(0)], `${employer.address}-home`);
+    const lines = [paid[0]!, ...payouts(3, "added"), ...paid.slice(1)];
+    await audit(url, employer, lines, await home.get("pay many", lines));
+    await Promise.all([office.end(), home.end()]);
+    endpoint.close();
+  };
+  await inEach("an old receipt does not make a new journal pay a key again", async (language) =>
+    replayReceipt(await employ(language, url), ({ honest }) => honest()));
+  await inEach("an old receipt and a refused proof do not either", async (language) => replayReceipt(await employ(language, url), () => REFUSAL));
+
+  await inEach("without a valid proof payments go singly, and the first valid one allows a run", async (language) => {
+    const [employer, lines, endpoint] = [await employ(language, url), payouts(7, "wages"), await new Endpoint(() => urls).listen()];
+    const [sizes, proofs] = [[] as number[], ["refused", "unanswered", "unsigned", "valid"]];
+    endpoint.answer = async ({ method, params, honest }) => {
+      if (method.startsWith("smt_submitTransaction")) sizes.push(params.payments?.length ?? 1);
+      if (method !== "smt_getProof") return honest();
+      const [kind, result] = [proofs.shift(), await ask(url, method, params)];
+      assert.ok(kind, "a run needs one proof");
+      if (kind === "unanswered") return;
+      return kind === "refused" ? REFUSAL : { result: kind === "valid" ? result : { ...result, signatures: [] } };
+    };
+    const runner = await employer.start([endpoint.url(0)]);
+    await audit(url, employer, lines, await runner.get("pay many", lines));
+    assert.deepEqual(sizes, [1, 1, 1, 1, 3]);
+    await runner.end();
+    endpoint.close();
+  });
+
+  await inEach("a proof that the account is absent allows a run", async (language) => {
+    let absent: any;
+    const employer = await employ(language, url, async (address) => (absent = await ask(url, "smt_getProof", { address })));
+    const [lines, endpoint] = [payouts(4, "wages"), await new Endpoint(() => urls).listen()];
+    let [proofs, longest] = [0, 0];
+    endpoint.answer = ({ method, params, honest }) => {
+      longest = Math.max(longest, params.payments?.length ?? 0);
+      return method === "smt_getProof" ? (proofs++, { result: absent }) : honest();
+    };
+    const runner = await employer.start([endpoint.url(0)]);
+    await audit(url, employer, lines, await runner.get("pay many", lines));
+    assert.deepEqual({ proofs, longest }, { proofs: 1, longest: 3 });
+    await runner.end();
+    endpoint.close();
+  });
+
   await inEach("two processes pay one list while a third makes single payments", async (language) => {
     const [employer, lines] = [await employ(language, url), payouts(1100, "wages")];
     const [first, second, third] = await Promise.all([0, 1, 2].map(() => employer.start(urls)));
@@ -84,6 +165,12 @@ test("lists of payments", { skip: skip || skipCompiler }, async (context) => {
     assert.deepEqual(reversed.map(({ id }: any) => id).toReversed(), results.map(({ id }: any) => id));
     await audit(url, employer, lines, results, 4);
     await Promise.all([first!.end(), second!.end(), third!.end()]);
+  });
+
+  await inEach("an old receipt and an old proof do not make a new journal pay a key again", async (language) => {
+    const { employer, result } = early.get(language)!;
+    await sleep(Math.max(staleAt - Date.now(), 0));
+    await replayReceipt(employer, () => ({ result }));
   });
   node.kill("SIGKILL");
 

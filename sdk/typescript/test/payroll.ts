@@ -22,14 +22,18 @@ export interface Employer {
   start(endpoints: string[], journal?: string): Promise<Runner>;
 }
 
-/** Prepares the runners in `folder`. Returns a function that makes an employer at a node of any network. */
-export async function employers(folder: string, url: string): Promise<(language: Language, url: string) => Promise<Employer>> {
+/** Makes an employer at a node of any network. It awaits `unfunded` before the account exists. */
+type Employ = (language: Language, url: string, unfunded?: (address: string) => Promise<unknown>) => Promise<Employer>;
+
+/** Prepares the runners in `folder`. */
+export async function employers(folder: string, url: string): Promise<Employ> {
   rmSync(folder, { recursive: true, force: true });
   const object = await publish("sampler", url);
   for (const language of LANGUAGES) await prepare(language, `${folder}/${language}`, object, url);
-  return async (language, url) => {
+  return async (language, url, unfunded) => {
     const key = Key.make();
     const address = key.address("smtdev");
+    await unfunded?.(address);
     await ask(url, "smt_faucet", { address, amount: String(FUNDS), timeout_ms: 60_000 });
     const start = async (endpoints: string[], journal = address) => {
       const runner = new Runner(language, `${folder}/${language}`);

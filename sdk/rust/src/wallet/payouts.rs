@@ -24,8 +24,8 @@ impl Wallet {
     /// Makes many payments, much faster than [`pay_once`](Self::pay_once) would, and returns the result that it would give for each, in
     /// the order of the list. Repeat the call until none is retryable: with one journal, no idempotency key is paid twice.
     ///
-    /// It signs, stores and submits up to 1,000 payments at once, and each 1,000 have the whole timeout. So do not use the same keys on
-    /// another device meanwhile, because a signed payment cannot be withdrawn.
+    /// It signs, stores and submits up to 1,000 payments at once, and each 1,000 have the whole timeout. A signed payment cannot be
+    /// withdrawn, so finish a list with the journal that began it. Use its keys with another journal only two minutes after that.
     ///
     /// # Errors
     /// Only if it has signed nothing. It first checks each payout, and that the account can afford all that are unpaid. For an invalid one,
