@@ -19,8 +19,12 @@ FORMULAS = """\
   and J = (S − 1) / 2 `Join`s.
 - **Delay** is the time to prove a cut with one core for each proof: {step_s} s + max(0, h − 3) × {join_s} s. The wait for a proof round and the
   proofs' way between the workers come on top.
-- **Payments** a second are N × {rate:,} × (1 − 3 × CPU / 2 s): each committee has two cores, as the measured one had, less its idle load.
-  This is an upper bound, for payments that stay in their shard."""
+- **Hops** are the channels that a payment to a random payee passes, on average: 1 − 1 / min(N, 27) within the payee's district, and two thirds
+  for each level above.
+- **Payments** a second are for random payees: N × {rate:,} × (1 − 3 × CPU / 2 s) × {local_us} µs / cost. One shard was measured at {rate:,} on two cores,
+  and each committee has as many, less its idle load. The cost is {local_us} µs, and {crossing_us:.1f} µs more for each payment that crosses, and {hop_us} µs for each further
+  hop. These [four figures are measured](#what-payments-between-shards-cost), and the rates are derived from them.
+  They are upper bounds: whole networks of 3 and 9 shards have carried less."""
 
 
 class Figure(NamedTuple):
@@ -37,6 +41,17 @@ def heard(figures, shards):
     return Figure(own["formula"] * largest["healthy"]["bytes"] / largest["formula"], "D")
 
 
+def hops(level):
+    """The mean number of hops of a payment to a random payee. A district has as many levels as a Step covers."""
+    return 1 - 3 ** -min(level, SPAN) + max(0, level - SPAN) * 2 / 3
+
+
+def payment_us(figures, level):
+    """The CPU time of such a payment in all shards that it touches."""
+    costs, crossing = figures["crossing"], 1 - 3**-level
+    return costs["local_us"] + crossing * (costs["payer_us"] + costs["payee_us"]) + (hops(level) - crossing) * costs["hop_us"]
+
+
 def row(figures, level):
     """The figures of a network of 3^level shards, by column."""
     shards, proofs = 3**level, figures["proofs"]
@@ -49,19 +64,22 @@ def row(figures, level):
     join_levels = max(0, level - SPAN)
     steps = 3**join_levels
     proving_s = steps * proofs["step_s"] + (steps - 1) // 2 * proofs["join_s"]
+    local_rate = figures["payments"]["rate"] * (1 - 3 * idle("cpu_ms").value / 2000)
     return {
         "heard, bytes/s": heard(figures, shards),
         "received, bytes/s": idle("bytes"),
         "CPU, ms/s": idle("cpu_ms"),
         "cores for proofs": Figure(proving_s / PROOF_INTERVAL_SECONDS, "D"),
         "delay of a proof, s": Figure(proofs["step_s"] + join_levels * proofs["join_s"], "M" if level == SPAN else "D"),
-        "payments/s": Figure(shards * figures["payments"]["rate"] * (1 - 3 * idle("cpu_ms").value / 2000), "D"),
+        "hops": Figure(hops(level), "D"),
+        "payments/s": Figure(shards * local_rate * figures["crossing"]["local_us"] / payment_us(figures, level), "D"),
     }
 
 
 def formulas(figures):
     epochs = {f"epoch_{shards}": figures["idle"][shards]["epoch_s"] for shards in ("9", "27")}
-    return FORMULAS.format(interval=PROOF_INTERVAL_SECONDS, **epochs, **figures["proofs"], **figures["payments"])
+    costs = figures["crossing"] | {"crossing_us": figures["crossing"]["payer_us"] + figures["crossing"]["payee_us"]}
+    return FORMULAS.format(interval=PROOF_INTERVAL_SECONDS, **epochs, **costs, **figures["proofs"], **figures["payments"])
 
 
 def rounded(value):

@@ -6,6 +6,7 @@
 //! | [`load`] | payments on a schedule, read back and accounted for; the run from end to end |
 //! | [`network`] | the network under load: separate processes, or one that is there |
 //! | [`objects`] | operations on a shared object, beside payments; the same among distant replicas |
+//! | [`crossing`] | what payments cost that leave their shard, and what a relay does |
 //! | [`peers`] | writes, reads and watchers beside etcd and PostgreSQL |
 //! | [`hostile`] | payments, a chat and a shielded pool while strangers attack them and their shard |
 //! | [`testnet`] | a network under load whose replicas are killed, upgraded or replaced |
@@ -14,6 +15,7 @@
 //! | [`result`] | one run's outcome: the JSON file |
 //! | [`report`] | that outcome as a file, a page and a table |
 
+pub mod crossing;
 pub mod hostile;
 pub mod interrupt;
 pub mod load;

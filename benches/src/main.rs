@@ -45,6 +45,8 @@ enum Command {
     Private(smt_bench::objects::private::Options),
     /// The time of a replica's programs thread for a post to the chat, beside that of the bare module.
     Posts(smt_bench::posts::Options),
+    /// The CPU time of payments that leave their shard, and of a further hop, beside payments that stay.
+    Crossing(smt_bench::crossing::Options),
     /// Writes, reads and watchers beside etcd and PostgreSQL.
     Peers(smt_bench::peers::Options),
     /// Payments, a chat, a shielded pool and a new replica in a shard with public limits, while attackers spend their money on it.
@@ -96,6 +98,7 @@ fn main() -> ExitCode {
         Command::Far(options) => smt_bench::objects::far::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Private(options) => smt_bench::objects::private::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Posts(options) => smt_bench::posts::run(&options).map(|()| ExitCode::SUCCESS),
+        Command::Crossing(options) => smt_bench::crossing::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Peers(options) => smt_bench::peers::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Hostile(options) => smt_bench::hostile::run(&options).map(|()| ExitCode::SUCCESS),
         Command::Attack(options) => smt_bench::hostile::victim::run(&options).map(|()| ExitCode::SUCCESS),

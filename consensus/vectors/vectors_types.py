@@ -664,7 +664,16 @@ def log_records(home, committee):
         "entry": (header + ed_sign(signer, name) + many(items)).hex(),
         "vote": {"digest": vote_digest.hex(), "bytes": (vote + ed_sign(signer, vote_digest)).hex()},
         "records": [digest("Record", record).hex() for record in history_records()],
+        "chains": parcel_chains(),
     }
+
+
+def parcel_chains():
+    """The chain of a channel after a parcel with the first credit of `history_records`, and after another with the next two."""
+    credits = [record[1:] for record in history_records()[:3]]
+    first = digest("OutboxChain", u64(0) + bytes(16) + bytes(32) + many(credits[:1]))
+    second = digest("OutboxChain", u64(1) + (100).to_bytes(16, "little") + first + many(credits[1:]))
+    return [first.hex(), second.hex()]
 
 
 def history_records():

@@ -16,7 +16,7 @@ use smt_api::wire::AddressText;
 use smt_genesis::Shape;
 use smt_harness::{Home, Process, Ready, Signal, home, output, ports, probe};
 use smt_types::message::NodeId;
-use smt_types::{Canonical, Genesis, NetworkId};
+use smt_types::{Canonical, Genesis, NetworkId, ShardAddress};
 
 use super::namespaces::{self, Links};
 use crate::result::Mode;
@@ -102,18 +102,23 @@ impl Processes {
     /// # Errors
     /// What `smt-node` or `benches/shaper` say, a replica that ends or is not ready in time.
     pub fn start(spec: &Spec, dir: &Path, wrap: Wrap<'_>) -> Result<Processes> {
+        Processes::start_shards(spec, &Vec::from_iter(ShardAddress::all(spec.shape.level())), dir, wrap)
+    }
+
+    /// The same with the replicas of some shards, for a layout with a process for each.
+    pub(crate) fn start_shards(spec: &Spec, shards: &[ShardAddress], dir: &Path, wrap: Wrap<'_>) -> Result<Processes> {
         fs::create_dir_all(dir.join("log")).context("making a directory for logs")?;
         fs::create_dir_all(dir.join("net")).context("making a directory for the genesis")?;
         let home = Home { program: spec.node.clone(), dir: dir.to_owned() };
         let mut running = Processes { home, shaper: None, replicas: vec![], lines: vec![], endpoints: vec![] };
-        let nodes = spec.shape.nodes();
+        let nodes: Vec<NodeId> = spec.shape.nodes().into_iter().filter(|node| shards.contains(&node.shard)).collect();
         let urls = match &spec.layout {
             Layout::OneProcess => running.start_one(spec, wrap)?,
-            Layout::Processes => running.start_each(spec, "127.0.0.1", wrap)?,
+            Layout::Processes => running.start_each(spec, &nodes, "127.0.0.1", wrap)?,
             Layout::Namespaces(shaper, links) => {
                 running.shaper = Some(links.start(shaper, nodes.len(), &dir.join("log/shaper.log"))?);
                 let hosts: Vec<String> = (0..nodes.len()).map(namespaces::host).collect();
-                running.start_each(spec, &hosts.join(","), wrap)?
+                running.start_each(spec, &nodes, &hosts.join(","), wrap)?
             }
         };
         for (NodeId { replica, .. }, url) in nodes.into_iter().zip(urls) {
@@ -139,12 +144,12 @@ impl Processes {
     }
 
     /// `smt-node genesis`, then `smt-node run` for each replica, on `hosts`: one for all or one each. Returns their URLs.
-    fn start_each(&mut self, spec: &Spec, hosts: &str, wrap: Wrap<'_>) -> Result<Vec<String>> {
-        let nodes = spec.shape.nodes();
-        let port = ports::reserve(u16::try_from(nodes.len().saturating_mul(2)).context("too many replicas")?)?;
+    fn start_each(&mut self, spec: &Spec, nodes: &[NodeId], hosts: &str, wrap: Wrap<'_>) -> Result<Vec<String>> {
+        let port =
+            ports::reserve(u16::try_from(spec.shape.nodes().len().saturating_mul(2)).context("too many replicas")?)?;
         let flags = format!("{} {} --host {hosts} --base-port {port}", shape_flags(spec), spec.genesis_flags);
         output(&mut self.home.genesis(&flags))?;
-        for name in nodes.into_iter().map(home::name) {
+        for name in nodes.iter().map(home::name) {
             output(&mut self.home.first_start(&name))?;
             self.spawn(&format!("replica {name}"), &name, &self.home.listed(&name), wrap)?;
         }

@@ -26,7 +26,8 @@ use crate::load::progress::Progress;
 const READS_AT_ONCE: usize = 128;
 /// How long a call that prepares a run is repeated.
 const PATIENCE: Duration = Duration::from_secs(60);
-const SEQ_TAKEN: &str = "all parts of a run need the same flags, and the key must not be used elsewhere meanwhile";
+const SEQ_TAKEN: &str = "another payment has this seq. One of an earlier run may still wait for its shard; otherwise the parts of this run \
+    have different flags, or the key is used elsewhere";
 
 /// An address that replicas can take for a proxy, while the clients at 127.0.0.1 remain without limits.
 pub(crate) const PROXY: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);

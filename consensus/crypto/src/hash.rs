@@ -140,7 +140,7 @@ domains! {
     Links = "smt 2026-11-20 link changes";
     /// The chain over a shard's vector clocks.
     Vector = "smt 2026-11-20 vector clock";
-    /// The chain over the outgoing credits to one destination.
+    /// A parcel of credits, with the state of its channel before it.
     OutboxChain = "smt 2026-11-20 outbox chain";
     /// The key of a destination's entry in the outbox trie.
     OutboxKey = "smt 2026-11-20 outbox key";

@@ -13,16 +13,18 @@ use crate::snapshot::Held;
 use crate::store::{self, Meta};
 use crate::tries::build_trie;
 use crate::{AccountProof, ObjectProof, history};
+use smt_consensus::archive;
 use smt_consensus::budget::{Budget, Share};
 use smt_consensus::ports::{
-    ApplyError, Arrivals, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot, Task,
-    Unpaid, Write, recorded,
+    ApplyError, Arrivals, Column, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot,
+    Task, Unpaid, Write, recorded,
 };
+use smt_consensus::routes::Routes;
 use smt_consensus::table::PREFETCH_MAX;
 use smt_trie::{History, Root, Settings, Trie};
 use smt_types::Budgets;
 use smt_types::clock::SierpinskiClock;
-use smt_types::credit::{Channel, Credit};
+use smt_types::credit::{Channel, Credit, Parcel};
 use smt_types::genesis::GenesisError;
 use smt_types::header::LinkChanges;
 use smt_types::log::Item;
@@ -42,6 +44,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub struct ShardLedger {
     pub(crate) shard: ShardAddress,
+    routes: Routes,
     pub(crate) limits: Limits,
     /// Collects the fees; `None` without prices.
     pub(crate) fee_account: Option<Address>,
@@ -98,7 +101,7 @@ impl ShardLedger {
             levels,
             objects,
         };
-        let ledger = ShardLedger::from_parts(shard, accounts, parts)?;
+        let ledger = ShardLedger::from_parts(shard, accounts, parts, None)?;
         let snapshot = Snapshot {
             state: ledger.state_root(),
             supply: ledger.supply(),
@@ -109,15 +112,16 @@ impl ShardLedger {
         Ok((ledger, snapshot))
     }
 
-    /// Builds the tries over what a cut is made of.
+    /// Builds the tries over what a cut is made of. `saved` is what the store holds of these accounts, if they were read from it.
     pub(crate) fn from_parts(
         shard: ShardAddress,
         accounts: Vec<(Address, Account)>,
         parts: CutParts,
+        saved: Option<Saved>,
     ) -> Result<ShardLedger, LedgerError> {
         let refused = |source| LedgerError::Accounts { shard, source };
         let trie = account_trie(shard, &accounts)?;
-        let saved = Saved::whole(&trie);
+        let saved = saved.unwrap_or_else(|| Saved::whole(&trie));
         let accounts =
             Accounts::new(accounts).map_err(|twice| refused(smt_trie::UpdateError::DuplicateKey { key: twice.0 }))?;
         let CutParts { limits, fee_account, epoch, links, history, levels, objects } = parts;
@@ -130,6 +134,7 @@ impl ShardLedger {
         put_links(&mut outboxes, &mut cursors, &links).map_err(refused)?;
         Ok(ShardLedger {
             shard,
+            routes: Routes::STANDARD,
             limits,
             fee_account,
             epoch,
@@ -202,7 +207,7 @@ impl ShardLedger {
         self.accounts.get(address).copied()
     }
 
-    /// Shards ever paid or consumed from, ascending, with the channels both ways at the newest cut.
+    /// The adjacent shards with which credits were ever exchanged, ascending, with the channels both ways at the newest cut.
     pub fn links(&self) -> impl Iterator<Item = (ShardAddress, Link)> + '_ {
         self.links.iter().map(|(peer, link)| (*peer, *link))
     }
@@ -291,6 +296,7 @@ impl ShardLedger {
     fn base(&self) -> Base<'_> {
         Base {
             shard: self.shard,
+            routes: self.routes,
             accounts: &self.accounts,
             links: &self.links,
             levels: &self.levels,
@@ -318,7 +324,7 @@ impl ShardLedger {
         (self.epoch, self.root, self.levels) = (epoch, self.trie.root(), plan.levels);
         put_links(&mut self.outboxes, &mut self.cursors, &plan.links).expect("channels are short and without a sum");
         history::extend(&mut self.history, &transactions, writes);
-        store::write_outboxes(&plan.outgoing, writes);
+        writes.extend(plan.outgoing.iter().map(|(peer, parcel)| archive::put_parcel(Column::Outbox, *peer, parcel)));
         writes.extend(plan.links.iter().map(|(peer, link)| store::link_write(*peer, link)));
         let rows = self.objects.finish(epoch, objects);
         writes.extend(rows.into_iter().map(|row| store::object_write(self.saved.extent.side, row)));
@@ -364,7 +370,7 @@ impl Ledger for ShardLedger {
         &self,
         value: &CutValue,
         payments: &[Known<'_>],
-        credits: &[(ShardAddress, Vec<Credit>)],
+        credits: &[(ShardAddress, Vec<Parcel>)],
     ) -> Result<(), CutError> {
         let key = Planned::key(value, payments, credits);
         if self.planned.borrow().as_ref().is_some_and(|planned| planned.key == key) {
@@ -384,7 +390,7 @@ impl Ledger for ShardLedger {
         &mut self,
         value: &CutValue,
         payments: &[Known<'_>],
-        credits: &[(ShardAddress, Vec<Credit>)],
+        credits: &[(ShardAddress, Vec<Parcel>)],
         slice: usize,
     ) -> Result<Arrivals, CutError> {
         assert_eq!(Some(value.epoch), self.epoch.next(), "cuts of shard {} are consecutive", self.shard);
@@ -399,11 +405,10 @@ impl Ledger for ShardLedger {
         sent.append(&mut plan.refused);
         sent.retain(Credit::is_recorded);
         let fees = self.fee_account.filter(|_| plan.fees > Amount::ZERO).map(|account| (account, plan.fees));
-        let arrivals =
-            Arrivals { joined: take(&mut plan.joined), credited: take(&mut plan.credited), paid: sent, fees };
+        let arrivals = Arrivals { joined: take(&mut plan.joined), paid: sent, fees };
         let brought = objects::arrivals(value.epoch, value.dense.time_us, &plan.for_objects);
         let objects = self.objects.settle(value.log.end, brought).at(value.dense.time_us);
-        let credits = recorded(value.epoch, &arrivals.credited, &arrivals.paid, fees);
+        let credits = recorded(self.shard, value.epoch, credits, &arrivals.paid, fees);
         self.execution = Some(Execution::new(value.epoch, plan, objects, credits, self.supply(), slice));
         Ok(arrivals)
     }
@@ -412,6 +417,10 @@ impl Ledger for ShardLedger {
         let is_last = self.execution.as_mut()?.enter(&mut self.trie, &mut self.objects);
         let execution = self.execution.take_if(|_| is_last)?;
         Some(self.finish(execution, writes))
+    }
+
+    fn follow(&mut self, routes: Routes) {
+        self.routes = routes;
     }
 
     fn drop_live(&mut self) {

@@ -22,7 +22,7 @@ pub struct Link {
 pub(crate) fn link_changes(links: &BTreeMap<ShardAddress, Link>) -> LinkChanges {
     let link =
         |(peer, link): (&ShardAddress, &Link)| LinkChange { peer: *peer, sent: link.sent, received: link.received };
-    // A network has at most as many shards as the list has room for.
+    // A shard has at most as many adjacent ones as the list has room for.
     LinkChanges(Bounded::truncated(links.iter().map(link).collect()))
 }
 

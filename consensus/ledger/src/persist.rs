@@ -85,8 +85,6 @@ impl ShardLedger {
             levels: meta.levels,
             objects,
         };
-        let mut ledger = ShardLedger::from_parts(shard, accounts, parts)?;
-        ledger.saved = saved;
-        Ok(ledger)
+        ShardLedger::from_parts(shard, accounts, parts, Some(saved))
     }
 }

@@ -4,10 +4,12 @@ use crate::account::{Account, Accounts};
 use crate::history::{Entry, Fate};
 use crate::link::Link;
 use crate::objects::Objects;
+use smt_consensus::planted::{Bug, planted};
 use smt_consensus::ports::{CutError, Joined, Known};
+use smt_consensus::routes::Routes;
 use smt_consensus::table::PREFETCH_MAX;
 use smt_types::clock::SierpinskiClock;
-use smt_types::credit::{Channel, Content, Credit};
+use smt_types::credit::{Channel, Content, Credit, Parcel};
 use smt_types::payment::Memo;
 use smt_types::{Address, Amount, CutValue, Digest, Domain, Payment, PaymentId, Seq, ShardAddress, Slot, hash};
 use std::collections::BTreeMap;
@@ -16,6 +18,7 @@ use std::mem::take;
 /// The state a cut extends.
 pub(crate) struct Base<'a> {
     pub(crate) shard: ShardAddress,
+    pub(crate) routes: Routes,
     pub(crate) accounts: &'a Accounts,
     pub(crate) links: &'a BTreeMap<ShardAddress, Link>,
     pub(crate) levels: &'a SierpinskiClock,
@@ -36,10 +39,8 @@ pub(crate) struct Plan {
     /// Ascending by address.
     pub(crate) accounts: Vec<(Address, Account)>,
     pub(crate) links: BTreeMap<ShardAddress, Link>,
-    /// New credits to other shards: destination, number, credit.
-    pub(crate) outgoing: Vec<(ShardAddress, u64, Credit)>,
-    /// Consumed credits: source, number, credit.
-    pub(crate) credited: Vec<(ShardAddress, u64, Credit)>,
+    /// The new parcels, each with the adjacent shard that it goes to.
+    pub(crate) outgoing: Vec<(ShardAddress, Parcel)>,
     /// Messages and replies for this shard's objects. Those of one sender are in its order.
     pub(crate) for_objects: Vec<Credit>,
     /// What the fee account collects for payments and for gas.
@@ -60,7 +61,7 @@ pub(crate) struct Planned {
 impl Planned {
     /// Binds everything that [`Base::plan`] looks at, and not the stamps of a value: they are set after its first check.
     /// Cost: hashes 32 bytes a payment.
-    pub(crate) fn key(value: &CutValue, payments: &[Known<'_>], credits: &[(ShardAddress, Vec<Credit>)]) -> Digest {
+    pub(crate) fn key(value: &CutValue, payments: &[Known<'_>], credits: &[(ShardAddress, Vec<Parcel>)]) -> Digest {
         let mut hasher = hash::hasher(Domain::CutPlan);
         let mut part = |bytes: &[u8]| {
             hasher.update(bytes);
@@ -69,9 +70,9 @@ impl Planned {
         part(&u64::try_from(payments.len()).unwrap_or(u64::MAX).to_le_bytes());
         // In one piece, which is several times faster.
         part(payments.iter().map(|payment| payment.id.0.0).collect::<Vec<_>>().as_flattened());
-        // The value names the end of each source's hash chain, and callers pass only credits that they have verified against it.
-        let counts: Vec<_> = credits.iter().map(|(source, list)| (source, list.len() as u64)).collect();
-        part(&smt_types::codec::to_bytes(&counts));
+        let chains =
+            credits.iter().map(|(source, parcels)| (source, Vec::from_iter(parcels.iter().map(Parcel::after))));
+        part(&smt_types::codec::to_bytes(&Vec::from_iter(chains)));
         Digest(*hasher.finalize().as_bytes())
     }
 }
@@ -97,7 +98,7 @@ impl Base<'_> {
         &self,
         value: &CutValue,
         payments: &[Known<'_>],
-        credits: &[(ShardAddress, Vec<Credit>)],
+        credits: &[(ShardAddress, Vec<Parcel>)],
         sent: &[Credit],
         gas_fees: Amount,
     ) -> Result<Plan, CutError> {
@@ -106,8 +107,7 @@ impl Base<'_> {
             base: self,
             changes: Vec::with_capacity(slots.len().saturating_mul(2)),
             links: BTreeMap::new(),
-            outgoing: Vec::new(),
-            credited: Vec::new(),
+            outgoing: BTreeMap::new(),
             for_objects: Vec::new(),
             fees: Amount::ZERO,
         };
@@ -117,7 +117,7 @@ impl Base<'_> {
         for credit in sent {
             let debit = planner.charge(credit.amount, credit.fee(self.fee))?;
             planner.add(credit.payer, debit.saturating_neg());
-            planner.send(credit.clone())?;
+            planner.send(credit.clone());
         }
         let debit = planner.charge(Amount::ZERO, gas_fees)?;
         planner.add(self.objects.live().registry, debit.saturating_neg());
@@ -125,11 +125,12 @@ impl Base<'_> {
         if let Some(account) = self.fee_account {
             planner.add(account, planner.fees.0.into());
         }
-        let refused = planner.admit()?;
+        let refused = planner.admit();
+        let outgoing = planner.pack()?;
         let levels = planner.levels(value)?;
         let supply = planner.supply()?;
         let accounts = planner.accounts()?;
-        let Planner { links, outgoing, credited, for_objects, fees, .. } = planner;
+        let Planner { links, for_objects, fees, .. } = planner;
         let entry = |passed: &Passed<'_>| {
             let fate = passed.payment.map_or(Fate::Void, |joining| Fate::Payment(joining.id));
             Entry { slot: passed.slot, fate }
@@ -139,7 +140,7 @@ impl Base<'_> {
             passed.payment.map(|Joining { id, index, .. }| Joined { slot: passed.slot, id, index })
         }));
         let entries = slots.iter().map(entry).collect();
-        Ok(Plan { joined, entries, accounts, links, outgoing, credited, for_objects, fees, refused, levels, supply })
+        Ok(Plan { joined, entries, accounts, links, outgoing, for_objects, fees, refused, levels, supply })
     }
 
     /// The slots this cut passes, ascending, each with its payment or none where it is void.
@@ -212,8 +213,8 @@ struct Planner<'a> {
     base: &'a Base<'a>,
     changes: Vec<Change>,
     links: BTreeMap<ShardAddress, Link>,
-    outgoing: Vec<(ShardAddress, u64, Credit)>,
-    credited: Vec<(ShardAddress, u64, Credit)>,
+    /// The credits for each adjacent shard, in the order in which they are issued.
+    outgoing: BTreeMap<ShardAddress, Vec<Credit>>,
     for_objects: Vec<Credit>,
     fees: Amount,
 }
@@ -238,10 +239,10 @@ impl Planner<'_> {
     }
 
     /// Credits a payee of this shard.
-    fn credit(&mut self, credit: &Credit) {
+    fn credit(&mut self, credit: Credit) {
         self.add(credit.payee, credit.amount.0.into());
         if credit.payee.is_object() {
-            self.for_objects.push(credit.clone());
+            self.for_objects.push(credit);
         }
     }
 
@@ -261,61 +262,70 @@ impl Planner<'_> {
                 self.add(payee, amount.0.into());
             } else {
                 let content = Content::Memo(memo.clone());
-                self.send(Credit { payer: slot.payer, seq: slot.seq, payment: id, payee, amount, content })?;
+                self.send(Credit { payer: slot.payer, seq: slot.seq, payment: id, payee, amount, content });
             }
         }
         Ok(())
     }
 
-    /// Credits the payee of a payment, or its shard's outbox.
-    fn send(&mut self, credit: Credit) -> Result<(), CutError> {
+    /// Credits the payee if it lives here, and otherwise issues the credit for the next shard on its route.
+    fn send(&mut self, credit: Credit) {
         if !credit.travels() {
-            return Ok(());
+            return;
         }
-        let home = credit.payee.shard(self.base.shard.level());
-        if home == self.base.shard {
-            self.credit(&credit);
-            return Ok(());
+        let Base { shard, routes, .. } = *self.base;
+        match routes.next(shard, credit.payee.shard(shard.level())) {
+            next if next == shard => self.credit(credit),
+            next => self.outgoing.entry(next).or_default().push(credit),
         }
-        let outbox = &mut self.link(home).sent;
-        let number = outbox.count;
-        *outbox = outbox.extend(&credit).ok_or(CutError::Overflow)?;
-        self.outgoing.push((home, number, credit));
-        Ok(())
     }
 
-    /// Consumes what the value names.
-    fn consume(&mut self, value: &CutValue, credits: &[(ShardAddress, Vec<Credit>)]) -> Result<(), CutError> {
-        let own = self.base.shard;
-        let mut given: BTreeMap<ShardAddress, &[Credit]> = BTreeMap::new();
-        for (source, list) in credits {
-            given.entry(*source).or_insert(list);
-        }
+    /// Consumes what the value names. A credit for another shard leaves again with this cut, and changes nothing here but the two channels.
+    fn consume(&mut self, value: &CutValue, credits: &[(ShardAddress, Vec<Parcel>)]) -> Result<(), CutError> {
+        let Base { shard, routes, .. } = *self.base;
         for named in value.consumed.iter() {
             let source = named.source;
+            let foreign = |number| CutError::ForeignCredit { source_shard: source, number };
             let mut cursor = self.base.links.get(&source).copied().unwrap_or_default().received;
-            if source.level() != own.level() || source == own {
-                return Err(CutError::ForeignCredit { source_shard: source, number: cursor.count });
+            if !routes.are_adjacent(source, shard) {
+                return Err(foreign(cursor.count));
             }
-            let mut list = given.get(&source).copied().unwrap_or_default().iter();
+            let given = credits.iter().find(|(given, _)| *given == source);
+            let mut parcels = given.into_iter().flat_map(|(_, parcels)| parcels);
             while cursor.count < named.count {
-                let number = cursor.count;
-                let fits = |credit: &&Credit| own.contains(&credit.payee) && source.contains(&credit.payer);
-                let missing = CutError::ForeignCredit { source_shard: source, number };
-                let credit = list.next().filter(fits).ok_or(missing)?;
-                cursor = cursor.extend(credit).ok_or(CutError::Overflow)?;
+                let is_next = |parcel: &&Parcel| parcel.before() == cursor || planted(Bug::CreditTwice);
+                let parcel = parcels.next().filter(is_next).filter(|parcel| parcel.after().count <= named.count);
+                let parcel = parcel.ok_or(foreign(cursor.count))?;
+                for (number, credit) in parcel.numbered() {
+                    if !routes.carries(source, shard, credit) {
+                        return Err(foreign(number));
+                    }
+                    self.send(credit.clone());
+                }
+                cursor = parcel.after();
                 self.link(source).received = cursor;
-                self.credit(credit);
-                self.credited.push((source, number, credit.clone()));
             }
         }
         Ok(())
+    }
+
+    /// Packs the issued credits into parcels, and moves the outboxes behind them.
+    fn pack(&mut self) -> Result<Vec<(ShardAddress, Parcel)>, CutError> {
+        let mut packed = Vec::new();
+        for (peer, credits) in take(&mut self.outgoing) {
+            let outbox = &mut self.link(peer).sent;
+            for parcel in Parcel::pack(*outbox, credits).ok_or(CutError::Overflow)? {
+                *outbox = parcel.after();
+                packed.push((peer, parcel));
+            }
+        }
+        Ok(packed)
     }
 
     /// Keeps the messages for which there is room, those with money first, and refuses the others. Returns the replies that refuse them.
-    fn admit(&mut self) -> Result<Vec<Credit>, CutError> {
+    fn admit(&mut self) -> Vec<Credit> {
         if self.for_objects.is_empty() {
-            return Ok(Vec::new());
+            return Vec::new();
         }
         let (brought, mut room) = (take(&mut self.for_objects), self.base.objects.room());
         let mut fits = vec![false; brought.len()];
@@ -334,11 +344,11 @@ impl Planner<'_> {
             } else if !credit.is_reply() {
                 let back = credit.refused("shard_busy", "too many messages wait for this object and its shard");
                 self.add(back.payer, i128::from(back.amount.0).saturating_neg());
-                self.send(back.clone())?;
+                self.send(back.clone());
                 refused.push(back);
             }
         }
-        Ok(refused)
+        refused
     }
 
     /// What the changed links have sent and received in this epoch, by peer.

@@ -5,7 +5,7 @@
 //! | [`Opening`]: header, what S is the hash of, all channels | q signatures; S; the channels' two tries are built again |
 //! | [`Head`]: an opening, the history, the decision | the history's commitment in S; q commit votes |
 //! | [`StateChunk`] of accounts or objects | its own way to the root of its trie, see [`smt_trie::Span`]; rows by the hashes in their leaves |
-//! | [`Unconsumed`]: credits that another shard has still to get | the outbox's chain |
+//! | [`Outbox`] and its [`Backlog`]: credits that another shard has still to get | the outbox's chain, backwards from its end |
 //!
 //! So each part is verified on arrival and may come from any peer. [`Coverage`] verifies chunks and knows what is missing, and [`Assembly`]
 //! also keeps their content and builds the ledger. Locks, votes and keys are not part of the state.
@@ -26,7 +26,7 @@ pub use assembly::Assembly;
 pub use chunk::{MAX_CHUNK_BYTES, StateChunk, Tree};
 pub use coverage::{Coverage, Fresh};
 pub use held::Held;
-pub use unconsumed::Unconsumed;
+pub use unconsumed::{Backlog, Outbox};
 
 use crate::account::StateParts;
 use crate::history;

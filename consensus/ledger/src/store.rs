@@ -4,7 +4,7 @@
 //! | --- | --- | --- |
 //! | `Account` | see `saved.rs` | the log of accounts |
 //! | `Link` | peer: level u8, index u32 big endian | [`Link`] |
-//! | `Outbox` | destination as above, number u64 big endian | consecutive [`Credit`]s, up to the one with that number |
+//! | `Outbox` | destination as above, number of its last credit u64 big endian | a [`Parcel`](smt_types::credit::Parcel) |
 //! | `HistoryNode` | height u8, index u64 big endian | hash of that complete subtree of the history |
 //! | `Object` | object ‖ key | value |
 //! | `SecondAccount`, `SecondObject` | as `Account` and `Object` | the same on the store's other side, see `saved.rs` |
@@ -21,7 +21,6 @@ use smt_consensus::archive::{self, put};
 use smt_consensus::ports::{Column, Reader, Write};
 use smt_trie::History;
 use smt_types::clock::SierpinskiClock;
-use smt_types::credit::Credit;
 use smt_types::{Address, Epoch, Limits, LogPoint, Rules, ShardAddress};
 use std::collections::BTreeMap;
 
@@ -64,15 +63,6 @@ fn peer_key(peer: ShardAddress) -> Vec<u8> {
 
 pub(crate) fn link_write(peer: ShardAddress, link: &Link) -> Write {
     put(Column::Link, peer_key(peer), link)
-}
-
-/// The rows for the new credits of a cut, each given with its destination and number.
-pub(crate) fn write_outboxes(outgoing: &[(ShardAddress, u64, Credit)], writes: &mut Vec<Write>) {
-    let mut outboxes: BTreeMap<ShardAddress, Vec<_>> = BTreeMap::new();
-    for (peer, number, credit) in outgoing {
-        outboxes.entry(*peer).or_default().push((*number, credit));
-    }
-    writes.extend(outboxes.iter().flat_map(|(peer, credits)| archive::put_outbox(*peer, credits)));
 }
 
 /// The stored accounts of `shard`, ascending by address.

@@ -3,7 +3,7 @@
 use crate::planted::{Bug, planted};
 use crate::ports::{Column, Reader, Write};
 use smt_types::batch::{Batch, MAX_BATCH_PAYMENTS};
-use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
+use smt_types::credit::{Credit, Parcel, Stretch};
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal, ViewChange};
 use smt_types::evidence::{Evidence, SignedHeader};
 use smt_types::header::CertifiedHeader;
@@ -697,8 +697,8 @@ pub struct RemoteShard {
     pub newest: Epoch,
     /// Its newest header here that changed a channel with this shard.
     pub linked: Epoch,
-    /// The credits of this shard that it had consumed then.
-    pub consumed: smt_types::credit::Channel,
+    /// How many credits of this shard it is known to have consumed.
+    pub consumed: u64,
 }
 
 /// The other shards of which a store has headers.
@@ -713,6 +713,13 @@ pub fn remote_shards(reader: &dyn Reader) -> std::collections::BTreeMap<ShardAdd
 pub fn newest_of(reader: &dyn Reader, shard: ShardAddress) -> Option<Epoch> {
     let other: RemoteShard = get(reader, Column::Other, &shard_key(shard))?;
     Some(other.newest)
+}
+
+/// The newest header here of another shard that lists its channels with this one. It is never deleted.
+#[must_use]
+pub fn linked_header(reader: &dyn Reader, shard: ShardAddress) -> Option<CertifiedHeader> {
+    let other: RemoteShard = get(reader, Column::Other, &shard_key(shard))?;
+    header(reader, shard, other.linked)
 }
 
 /// The newest cut vote of a replica in a decided cut; of this replica, the newest it has cast.
@@ -739,43 +746,40 @@ pub(crate) fn put_void(id: &PaymentId, (batch, index): (Digest, u16), epoch: Epo
     [put(Column::Void, id.0.0.to_vec(), &(batch, index, epoch)), put(Column::Voided, by_epoch, &())]
 }
 
-/// Most credits in a row of [`Column::Outbox`]. With a row for each, the store would take longer for them than the ledger does.
-const OUTBOX_ROW_CREDITS: usize = 32;
-
-/// The rows for consecutive credits to `destination`, each given with its number. A row is filed under the number of its last credit.
-pub fn put_outbox(destination: ShardAddress, credits: &[(u64, &Credit)]) -> impl Iterator<Item = Write> {
-    credits.chunks(OUTBOX_ROW_CREDITS).filter_map(move |row| {
-        let credits: Vec<&Credit> = row.iter().map(|(_, credit)| *credit).collect();
-        Some(put(Column::Outbox, shard_number_key(destination, row.last()?.0), &credits))
-    })
+/// The key of a parcel in [`Column::Outbox`] or [`Column::Inbox`]: the other shard, and the number of the last credit before `count`.
+pub(crate) fn parcel_key(peer: ShardAddress, count: u64) -> Vec<u8> {
+    shard_number_key(peer, count.saturating_sub(1))
 }
 
-/// At most `limit` consecutive credits to `destination`, from number `first` on. Empty if that one is not stored.
+/// The row of a parcel in the outbox for `peer`, or in the inbox from it.
 #[must_use]
-pub fn outbox(reader: &dyn Reader, destination: ShardAddress, first: u64, limit: usize) -> Vec<Credit> {
-    let (prefix, mut credits) = (shard_key(destination), Vec::new());
-    loop {
-        let (before, next) = (credits.len(), |credits: &[Credit]| first.saturating_add(credits.len() as u64));
-        let (from, missing) = (shard_number_key(destination, next(&credits)), limit.saturating_sub(before));
-        for (key, value) in reader.range(Column::Outbox, &prefix, &from, missing.div_ceil(OUTBOX_ROW_CREDITS)) {
-            // The rows of a fetched state can overlap those that were here before.
-            let row = Vec::<Credit>::from_bytes(&value, value.len()).unwrap_or_default();
-            let end = number_of(&key).map(|last| last.saturating_add(1));
-            let known = end.and_then(|end| next(&credits).saturating_add(row.len() as u64).checked_sub(end));
-            credits.extend(row.into_iter().skip(known.and_then(|known| known.try_into().ok()).unwrap_or(usize::MAX)));
-        }
-        if credits.len() >= limit || credits.len() == before {
-            credits.truncate(limit);
-            return credits;
-        }
-    }
+pub fn put_parcel(column: Column, peer: ShardAddress, parcel: &Parcel) -> Write {
+    put(column, parcel_key(peer, parcel.after().count), parcel)
 }
 
-/// A credit received from another shard: kept as long as the history that points to it.
+/// The parcel of such a channel that has the credit with this number.
+#[must_use]
+pub fn parcel(reader: &dyn Reader, column: Column, peer: ShardAddress, number: u64) -> Option<Parcel> {
+    let found: Parcel = scan(reader, column, &shard_key(peer), &shard_number_key(peer, number), 1).pop()?;
+    (found.before().count <= number).then_some(found)
+}
+
+/// The parcel after which such a channel has `count` credits.
+pub(crate) fn parcel_ending_at(reader: &dyn Reader, column: Column, peer: ShardAddress, count: u64) -> Option<Parcel> {
+    get(reader, column, &parcel_key(peer, count))
+}
+
+/// The last of its credits from number `first` up to `count`, as many as fit a message. `None` if no parcel here ends at `count`.
+#[must_use]
+pub fn stretch(reader: &dyn Reader, column: Column, peer: ShardAddress, first: u64, count: u64) -> Option<Stretch> {
+    Stretch::gather(first, count, |count| parcel_ending_at(reader, column, peer, count))
+}
+
+/// A credit received from another shard: kept as long as the history that points to it. Cost: reads and hashes its parcel.
 #[must_use]
 pub fn credit(reader: &dyn Reader, source: ShardAddress, number: u64) -> Option<Credit> {
-    let stored = reader.get(Column::Inbox, &shard_number_key(source, number))?;
-    Credit::from_bytes(&stored, MAX_CREDIT_BYTES).ok()
+    let parcel = parcel(reader, Column::Inbox, source, number)?;
+    parcel.numbered().find(|(found, _)| *found == number).map(|(_, credit)| credit.clone())
 }
 
 /// The epoch whose cut has recorded a credit: one from another shard, one of this shard's objects, or the fees.

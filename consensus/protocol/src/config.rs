@@ -1,5 +1,6 @@
 //! A replica's network and parameters.
 
+use crate::routes::Routes;
 use smt_types::crypto::Field;
 use smt_types::hierarchy::Tree;
 use smt_types::message::NodeId;
@@ -13,6 +14,8 @@ pub struct Network {
     pub id: NetworkId,
     /// h: there are 3^h shards.
     pub level: u8,
+    /// Which way credits take.
+    pub routes: Routes,
     /// One committee per shard, in shard order.
     pub committees: Vec<Arc<Committee>>,
     /// Genesis supply.
@@ -79,7 +82,7 @@ pub struct Params {
     pub window_payments: usize,
     /// How long a batch stays in the window although cuts have not passed all its slots.
     pub keep_open_us: u64,
-    /// Most credits that one cut consumes. Each source has an equal share of them.
+    /// The credits that one cut consumes at most, but for the rest of a parcel from each source. See [`Routes::share`].
     pub cut_credits: u64,
     /// Most payments in the gateway's queue.
     pub hold_max: usize,

@@ -362,8 +362,8 @@ pub enum Ignored {
     /// There is no room for it now. Its sender repeats it, or this replica asks for it later.
     #[error("there is no room for it now")]
     Full,
-    /// Credits that do not go on where those held here end.
-    #[error("earlier credits are missing")]
+    /// Credits that do not lead to a point of their chain that is trusted here.
+    #[error("nothing here proves these credits")]
     Gap,
     /// A slot that no cut can decide soon.
     #[error("its slot is closed or far ahead")]

@@ -40,8 +40,7 @@ struct Request {
     next: usize,
     /// Who has last claimed to have it.
     claimant: Option<ReplicaIndex>,
-    /// The last who was asked, and how many were.
-    to: Option<NodeId>,
+    /// How many were asked.
     asked: usize,
     /// Not before this time.
     due: u64,
@@ -106,16 +105,6 @@ impl Fetcher {
     /// Nothing is missing of a batch any more. Its hint makes room at once: a backlog brings many between two rounds.
     pub(crate) fn drop_hint(&mut self, batch: &Digest) {
         self.hints.remove(batch);
-    }
-
-    /// Whether `node` is the last who was asked for something.
-    pub(crate) fn is_asked(&self, ask: &Ask, node: NodeId) -> bool {
-        self.open.get(ask).is_some_and(|request| request.to == Some(node))
-    }
-
-    /// How many peers have been asked for something that is still missing.
-    pub(crate) fn times_asked(&self, ask: &Ask) -> usize {
-        self.open.get(ask).map_or(0, |request| request.asked)
     }
 
     pub(crate) fn heard(&mut self, replica: ReplicaIndex) {
@@ -214,7 +203,7 @@ fn send_request(
         .filter_map(|turn| Some((turn, *holders.get(turn.checked_rem(holders.len())?)?)));
     let Some((turn, holder)) = in_turn.find(|(_, holder)| shares.take(*holder, ask)) else { return request };
     request.next = turn.saturating_add(usize::from(!planted(Bug::AskOneOnly)));
-    (request.to, request.asked) = (Some(holder), request.asked.saturating_add(1));
+    request.asked = request.asked.saturating_add(1);
     cx.send(holder, Message::Ask(ask.clone()));
     let rounds = request.asked.saturating_sub(1).checked_div(holders.len()).unwrap_or(0).min(DOUBLINGS);
     let longest = ask_us.saturating_mul(ROUND_MAX).checked_div(holders.len() as u64).unwrap_or(ask_us);
@@ -228,7 +217,11 @@ fn send_request(
 fn holders(id: &Identity, ask: &Ask) -> Vec<NodeId> {
     let NodeId { shard: here, replica: me } = id.node;
     let source = match ask {
-        Ask::Credits { source: shard, .. } | Ask::Consumed { by: shard, .. } => *shard,
+        // A follower is connected to no replica that it could rely on in another shard.
+        _ if id.node.is_follower() => here,
+        Ask::Credits { source: shard, .. } | Ask::Chain { source: shard, .. } | Ask::Consumed { by: shard, .. } => {
+            *shard
+        }
         _ => here,
     };
     let shards = BTreeSet::from([here, source]).into_iter();

@@ -28,17 +28,13 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
             headers.into_iter().map(|header| Message::Header(Box::new(header))).collect()
         }
         Ask::Credits { source, destination, first } => {
-            let credits = links::credits_for(reader, here, *source, *destination, *first);
-            credits.map(|batch| Message::Credits(Box::new(batch))).into_iter().collect()
+            links::credits_for(reader, here, (*source, *destination), *first).into_iter().collect()
         }
         Ask::Chain { source, first, count } => {
-            let part = links::chain_part(reader, *source, *first, *count);
-            part.map(|part| Message::Chain(Box::new(part))).into_iter().collect()
+            links::chain_part(reader, here, (*source, here), *first, *count).into_iter().collect()
         }
         Ask::Consumed { by, of, .. } if *of == here => {
-            let linked =
-                archive::remote_shards(reader).get(by).and_then(|remote| archive::header(reader, *by, remote.linked));
-            linked.map(|header| Message::Header(Box::new(header))).into_iter().collect()
+            archive::linked_header(reader, *by).map(|header| Message::Header(Box::new(header))).into_iter().collect()
         }
         Ask::Cut(epoch) => cut(reader, here, *epoch),
         Ask::HandOvers(known) => archive::hand_overs_for(reader, known),

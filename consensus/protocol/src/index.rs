@@ -10,10 +10,10 @@
 
 use crate::archive::{self, HistoryRow};
 use crate::context::{Cx, Timer};
-use crate::ports::{Column, Reader, Write, recorded};
+use crate::ports::{Column, Reader, Write, arrived, recorded};
 use crate::table::Table;
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_types::credit::Credit;
+use smt_types::credit::{Credit, Parcel};
 use smt_types::{Address, Amount, Canonical, Digest, Epoch, PaymentId, Seq, ShardAddress, Slot};
 use std::collections::VecDeque;
 
@@ -26,13 +26,14 @@ const SLICE_ROWS: usize = 1024;
 /// Wait between slices. It spreads the rows of 30,000 payments over a second.
 const PACE_US: u64 = 10_000;
 
-/// The debt of a cut as it is stored: batches; payments as (number of the batch among those, index), by slot; consumed credits as (source,
-/// first number, how many); payments of objects; the fee account and its fees; whether it has rows for account histories.
-#[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
+/// The debt of a cut as it is stored: its shard; batches; payments as (number of the batch among those, index), by slot; for each source, the counts
+/// at which its consumed parcels end; payments of objects; the fee account and its fees; whether it has rows for account histories.
+#[derive(Debug, BorshSerialize, BorshDeserialize)]
 struct Debt {
+    shard: ShardAddress,
     batches: Vec<Digest>,
     payments: Vec<(u16, u16)>,
-    credits: Vec<(ShardAddress, u64, u64)>,
+    parcels: Vec<(ShardAddress, Vec<u64>)>,
     paid: Vec<Credit>,
     fees: Option<(Address, Amount)>,
     has_histories: bool,
@@ -81,10 +82,14 @@ enum Row {
 /// A cut whose rows are not all in the store.
 #[derive(Clone, Debug)]
 pub(crate) struct Owed {
+    shard: ShardAddress,
     epoch: Epoch,
     batches: Vec<Digest>,
     payments: Vec<JoinedPayment>,
-    credits: Vec<(ShardAddress, u64, Credit)>,
+    /// The parcels that the cut has consumed, by source.
+    consumed: Vec<(ShardAddress, Vec<Parcel>)>,
+    /// Their payments to accounts of this shard, each with its source and number. What the shard passes on gets no rows.
+    credits: Vec<(ShardAddress, u64, PaymentId, Address)>,
     /// Payments of this shard's objects.
     paid: Vec<Credit>,
     /// The fee account and what it has collected.
@@ -98,10 +103,11 @@ pub(crate) struct Owed {
 
 impl Owed {
     pub(crate) fn new(
+        shard: ShardAddress,
         epoch: Epoch,
         batches: Vec<Digest>,
         payments: Vec<JoinedPayment>,
-        credits: Vec<(ShardAddress, u64, Credit)>,
+        consumed: Vec<(ShardAddress, Vec<Parcel>)>,
         paid: Vec<Credit>,
         fees: Option<(Address, Amount)>,
     ) -> Owed {
@@ -110,26 +116,38 @@ impl Owed {
         for (payment, number) in payments.iter().zip(0u32..) {
             by_id.insert(payment.id, number);
         }
+        let credits = arrived(shard, &consumed).filter(|(_, _, credit)| credit.has_money());
+        let credits: Vec<_> =
+            credits.map(|(source, number, credit)| (source, number, credit.payment, credit.payee)).collect();
         let mut credited = Table::new();
         credited.reserve(credits.len());
-        for credit in credits.iter().map(|(_, _, credit)| credit).chain(&paid) {
-            credited.insert(credit.payment, ());
+        for id in credits.iter().map(|(_, _, id, _)| *id).chain(paid.iter().map(|credit| credit.payment)) {
+            credited.insert(id, ());
         }
-        Owed { epoch, batches, payments, credits, paid, fees, has_histories: true, by_id, credited, unwritten: None }
+        let (has_histories, unwritten) = (true, None);
+        Owed {
+            shard,
+            epoch,
+            batches,
+            payments,
+            consumed,
+            credits,
+            paid,
+            fees,
+            has_histories,
+            by_id,
+            credited,
+            unwritten,
+        }
     }
 
     /// The debt as one row: open in [`Column::Unindexed`], paid in [`Column::Indexed`].
     pub(crate) fn write(&self, column: Column) -> Write {
-        let mut credits: Vec<(ShardAddress, u64, u64)> = Vec::new();
-        for (source, number, _) in &self.credits {
-            match credits.last_mut() {
-                Some((last, _, count)) if last == source => *count = count.saturating_add(1),
-                _ => credits.push((*source, *number, 1)),
-            }
-        }
+        let ends = |parcels: &[Parcel]| parcels.iter().map(|parcel| parcel.after().count).collect();
+        let parcels = self.consumed.iter().map(|(source, parcels)| (*source, ends(parcels))).collect();
         let payments = self.payments.iter().map(|payment| payment.position).collect();
-        let Owed { ref batches, ref paid, fees, has_histories, .. } = *self;
-        let debt = Debt { batches: batches.clone(), payments, credits, paid: paid.clone(), fees, has_histories };
+        let Owed { shard, ref batches, ref paid, fees, has_histories, .. } = *self;
+        let debt = Debt { shard, batches: batches.clone(), payments, parcels, paid: paid.clone(), fees, has_histories };
         archive::put(column, archive::epoch_key(self.epoch), &debt)
     }
 
@@ -144,12 +162,12 @@ impl Owed {
             Some(JoinedPayment { slot: payment.slot(), id: payment.id(), payee: payment.payee, position: *position })
         };
         let payments = debt.payments.iter().filter_map(payment).collect();
-        let mut credits = Vec::new();
-        for (source, first, count) in debt.credits {
-            let numbers = first..first.saturating_add(count);
-            credits.extend(numbers.filter_map(|n| Some((source, n, archive::credit(reader, source, n)?))));
-        }
-        let owed = Owed::new(epoch, debt.batches, payments, credits, debt.paid, debt.fees);
+        let read = |(source, ends): (ShardAddress, Vec<u64>)| {
+            let parcel = |count| archive::parcel_ending_at(reader, Column::Inbox, source, count);
+            (source, ends.into_iter().filter_map(parcel).collect())
+        };
+        let consumed = debt.parcels.into_iter().map(read).collect();
+        let owed = Owed::new(debt.shard, epoch, debt.batches, payments, consumed, debt.paid, debt.fees);
         Some(Owed { has_histories: debt.has_histories, ..owed })
     }
 
@@ -163,9 +181,9 @@ impl Owed {
         &self.payments
     }
 
-    /// The payments from other shards that it has consumed: source, number, credit.
-    pub(crate) fn credits(&self) -> impl Iterator<Item = &(ShardAddress, u64, Credit)> {
-        self.credits.iter().filter(|(_, _, credit)| credit.has_money())
+    /// The payments from other shards that it has credited.
+    pub(crate) fn credits(&self) -> impl Iterator<Item = &Credit> {
+        arrived(self.shard, &self.consumed).map(|(_, _, credit)| credit).filter(|credit| credit.has_money())
     }
 
     /// The payments of this shard's objects.
@@ -188,8 +206,8 @@ impl Owed {
     }
 
     /// Writes the next slice of rows. With the last one it files the debt as paid.
-    fn pay(&mut self, shard: ShardAddress, mut write: impl FnMut(Write)) {
-        if self.slice(shard, &mut write) {
+    fn pay(&mut self, mut write: impl FnMut(Write)) {
+        if self.slice(&mut write) {
             write(archive::delete(Column::Unindexed, archive::epoch_key(self.epoch)));
             write(self.write(Column::Indexed));
         }
@@ -200,11 +218,12 @@ impl Owed {
     }
 
     /// Deletes the next slice of rows. With the last one it deletes the debt and the credits that nothing refers to any more, and returns true.
-    pub(crate) fn take_back(&mut self, shard: ShardAddress, mut write: impl FnMut(Write)) -> bool {
-        let is_last = self.slice(shard, |row| write(archive::delete(row.column, row.key)));
+    pub(crate) fn take_back(&mut self, mut write: impl FnMut(Write)) -> bool {
+        let is_last = self.slice(|row| write(archive::delete(row.column, row.key)));
         if is_last {
-            for (source, number, _) in &self.credits {
-                write(archive::delete(Column::Inbox, archive::shard_number_key(*source, *number)));
+            for (source, parcels) in &self.consumed {
+                let keys = parcels.iter().map(|parcel| archive::parcel_key(*source, parcel.after().count));
+                keys.for_each(|key| write(archive::delete(Column::Inbox, key)));
             }
             write(archive::delete(Column::Indexed, archive::epoch_key(self.epoch)));
         }
@@ -212,8 +231,8 @@ impl Owed {
     }
 
     /// Writes the next slice of rows. Returns whether it was the last.
-    fn slice(&mut self, shard: ShardAddress, write: impl FnMut(Write)) -> bool {
-        let mut rows = self.unwritten.take().unwrap_or_else(|| self.rows(shard));
+    fn slice(&mut self, write: impl FnMut(Write)) -> bool {
+        let mut rows = self.unwritten.take().unwrap_or_else(|| self.rows());
         // The rows of one account stay together: its history must not show a part of a cut.
         let last = rows.get(rows.len().saturating_sub(SLICE_ROWS)).map(|(key, _)| *key);
         let left = rows.partition_point(|(key, _)| Some(*key) > last);
@@ -229,7 +248,7 @@ impl Owed {
     }
 
     /// All rows, descending by column and the first bytes of their keys: a store takes sorted keys much faster.
-    fn rows(&self, shard: ShardAddress) -> Vec<(u64, Row)> {
+    fn rows(&self) -> Vec<(u64, Row)> {
         let mut rows = Vec::with_capacity(self.payments.len().saturating_mul(3));
         let mut add = |column: Column, [a, b, c, d, e, f, g, ..]: [u8; 32], row: Row| {
             if self.has_histories || column != Column::History {
@@ -240,14 +259,13 @@ impl Owed {
         for (payment, number) in self.payments.iter().zip(&mut received) {
             add(Column::Payment, payment.id.0.0, Row::Payment(number));
             add(Column::History, payment.slot.payer.0, Row::Payer(number));
-            if shard.contains(&payment.payee) {
+            if self.shard.contains(&payment.payee) {
                 add(Column::History, payment.payee.0, Row::Payee(number));
             }
         }
-        let credits = self.credits.iter().zip(0u32..).filter(|((_, _, credit), _)| credit.has_money());
-        for (((_, _, credit), number), nth) in credits.zip(&mut received) {
-            add(Column::Credited, credit.payment.0.0, Row::Credit(number));
-            add(Column::History, credit.payee.0, Row::CreditPayee(number, nth));
+        for (((_, _, id, payee), number), nth) in self.credits.iter().zip(0u32..).zip(&mut received) {
+            add(Column::Credited, id.0.0, Row::Credit(number));
+            add(Column::History, payee.0, Row::CreditPayee(number, nth));
         }
         for ((credit, number), nth) in self.paid.iter().zip(0u32..).zip(received) {
             add(Column::Credited, credit.payment.0.0, Row::Sent(number));
@@ -255,7 +273,7 @@ impl Owed {
                 continue;
             }
             add(Column::History, credit.payer.0, Row::ObjectPayer(number));
-            if shard.contains(&credit.payee) {
+            if self.shard.contains(&credit.payee) {
                 add(Column::History, credit.payee.0, Row::ObjectPayee(number, nth));
             }
         }
@@ -270,7 +288,7 @@ impl Owed {
     fn row(&self, row: Row) -> Option<Write> {
         let epoch = self.epoch;
         let history = |key, row: HistoryRow| archive::put(Column::History, key, &row);
-        let credited = |credit: &Credit| archive::put(Column::Credited, credit.payment.0.0.to_vec(), &epoch);
+        let credited = |id: PaymentId| archive::put(Column::Credited, id.0.0.to_vec(), &epoch);
         let payment = |number: u32| {
             let payment = self.payments.get(number as usize)?;
             Some((payment, self.position_of(payment)?))
@@ -288,12 +306,12 @@ impl Owed {
                 let (payment, (batch, index)) = payment(number)?;
                 history(archive::received_key(&payment.payee, epoch, number.into()), HistoryRow::Payment(batch, index))
             }
-            Row::Credit(number) => credited(&self.credits.get(number as usize)?.2),
-            Row::Sent(number) => credited(self.paid.get(number as usize)?),
-            Row::FeesId => credited(&self.fees()?),
+            Row::Credit(number) => credited(self.credits.get(number as usize)?.2),
+            Row::Sent(number) => credited(self.paid.get(number as usize)?.payment),
+            Row::FeesId => credited(self.fees()?.payment),
             Row::CreditPayee(number, nth) => {
-                let (source, number, credit) = self.credits.get(number as usize)?;
-                history(archive::received_key(&credit.payee, epoch, nth.into()), HistoryRow::Credit(*source, *number))
+                let (source, number, _, payee) = self.credits.get(number as usize)?;
+                history(archive::received_key(payee, epoch, nth.into()), HistoryRow::Credit(*source, *number))
             }
             Row::ObjectPayer(number) => {
                 let credit = self.paid.get(number as usize)?;
@@ -321,7 +339,7 @@ pub(crate) struct Index {
 impl Index {
     /// Notes what a cut owes, durably with the cut.
     pub(crate) fn owe(&mut self, cx: &mut Cx<'_>, owed: Owed) {
-        if owed.payments.is_empty() && owed.credits.is_empty() && owed.paid.is_empty() {
+        if owed.payments.is_empty() && owed.consumed.is_empty() && owed.paid.is_empty() {
             return;
         }
         let owed = Owed { has_histories: cx.id.params.account_histories, ..owed };
@@ -347,7 +365,7 @@ impl Index {
         while self.owed.pop_front_if(is_stored).is_some() {}
         for _ in 0..self.owed.len() {
             let Some(owed) = self.owed.iter_mut().find(|owed| !owed.is_paid()) else { break };
-            owed.pay(cx.me().shard, |write| cx.write(write));
+            owed.pay(|write| cx.write(write));
         }
         if !self.owed.is_empty() {
             cx.arm(PACE_US, Timer::Index);
@@ -408,7 +426,7 @@ pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SlotTaken>, Ve
     let debt = [Column::Unindexed, Column::Indexed].into_iter().find_map(|column| reader.get(column, &key))?;
     let owed = Owed::read(&key, &debt, reader)?;
     let joined = owed.payments().iter().map(|payment| (payment.slot, payment.id)).collect();
-    Some((joined, recorded(epoch, &owed.credits, &owed.paid, owed.fees)))
+    Some((joined, recorded(owed.shard, epoch, &owed.consumed, &owed.paid, owed.fees)))
 }
 
 #[cfg(test)]
@@ -427,10 +445,11 @@ mod tests {
             position: (0, n),
         };
         let payments = (0..5_000).map(payment).collect();
-        let mut owed = Owed::new(Epoch(1), vec![Digest::ZERO], payments, Vec::new(), Vec::new(), None);
+        let mut owed =
+            Owed::new(ShardAddress::ROOT, Epoch(1), vec![Digest::ZERO], payments, Vec::new(), Vec::new(), None);
         let (mut keys, mut slice_of, mut slices) = (BTreeSet::new(), BTreeMap::new(), 0);
         while !owed.is_paid() {
-            owed.pay(Address::default().shard(0), |write| {
+            owed.pay(|write| {
                 assert!(is_deferrable(&write));
                 if write.column == Column::History {
                     assert_eq!(*slice_of.entry(write.key[..32].to_vec()).or_insert(slices), slices);

@@ -53,6 +53,7 @@ mod remote_headers;
 pub mod replica;
 mod right_to_vote;
 pub mod roster;
+pub mod routes;
 pub mod table;
 mod time_exchange;
 pub mod timeouts;

@@ -72,7 +72,7 @@ impl Parts {
             self.epoch.missing(cx, &self.certify, &mut missing);
             self.order.missing(cx, self.epoch.named_entries(cx), &mut missing);
         }
-        self.links.missing(cx, &self.fetcher, &self.epoch.named_sources(cx), &mut missing);
+        self.links.missing(cx, &self.epoch.named_sources(cx), &mut missing);
         if let Some(holder) = self.epoch.holder() {
             let named =
                 |ask: &Ask| matches!(ask, Ask::Batch(_) | Ask::Log(..) | Ask::Credits { .. } | Ask::Chain { .. });
@@ -90,9 +90,14 @@ impl Parts {
         match ask {
             Ask::Credits { source, destination, first } => {
                 if destination == from.shard
-                    && let Some(credits) = crate::links::credits_for(cx.reader, here, source, destination, first)
+                    && let Some(credits) = crate::links::credits_for(cx.reader, here, (source, destination), first)
                 {
-                    cx.send(from, Message::Credits(Box::new(credits)));
+                    cx.send(from, credits);
+                }
+            }
+            Ask::Chain { source, first, count } => {
+                if let Some(part) = crate::links::chain_part(cx.reader, here, (source, from.shard), first, count) {
+                    cx.send(from, part);
                 }
             }
             Ask::Consumed { by, of, sent } => self.links.on_consumed(cx, from, by, of, sent),
@@ -116,11 +121,6 @@ impl Parts {
             Ask::Batch(digest) => {
                 self.certify.send_certificate(cx, from, &digest);
                 self.certify.send_closed_applied(cx, from, &digest);
-            }
-            Ask::Chain { source, first, count } => {
-                if let Some(part) = crate::links::chain_part(cx.reader, source, first, count) {
-                    cx.send(from, Message::Chain(Box::new(part)));
-                }
             }
             Ask::Log(term, position) => self.order.answer(cx, from, term, position),
             Ask::Cut(epoch) => {

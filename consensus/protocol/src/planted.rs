@@ -28,7 +28,7 @@ pub enum Bug {
     ForgetLateBits,
     /// A new proposer ignores the value that view changes say was prepared.
     IgnorePrepared,
-    /// A cut takes as many credits as it consumes from the lowest one held, not from the cursor on.
+    /// Consumed credits stay in the inbox, and the next cut credits them again.
     CreditTwice,
     /// The open epoch is not raised when a report is signed.
     KeepEpochOpen,

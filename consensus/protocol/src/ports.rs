@@ -1,8 +1,9 @@
 //! What the core asks of the world behind it: a [`Ledger`] for balances and cuts, a [`Reader`] for what is durable.
 
 use crate::budget::{Budget, Share, Used};
+use crate::routes::Routes;
 use smt_types::clock::SierpinskiClock;
-use smt_types::credit::{Channel, Credit};
+use smt_types::credit::{Channel, Credit, Parcel};
 use smt_types::gas::Shortage;
 use smt_types::header::LinkChanges;
 use smt_types::log::{Entry, Item, position_of};
@@ -57,14 +58,13 @@ pub enum Column {
     OwnHeader = 11,
     /// (shard level, shard index, epoch) big endian → certified header.
     Header = 12,
-    /// (source shard, number) big endian → credit received and not consumed yet, or kept for peers.
+    /// (source shard, number of its last credit) big endian → a parcel that is not consumed yet, or is kept for peers and histories.
     Inbox = 13,
-    /// source shard → (channel after the last credit held, epoch of the newest header that showed credits).
+    /// source shard → (count up to which all credits are stored, epoch of the header with that count).
     InboxTip = 14,
     /// evidence id → (evidence, the replica it is against).
     Evidence = 15,
-    /// (peer shard, count) big endian → epoch of our newest certified header at which our outbox for it had this count; of those that it has
-    /// consumed, the last alone.
+    /// peer shard → epoch of our newest certified header that changed a channel with it.
     LastChange = 16,
     /// other shard → what its headers here have shown.
     Other = 17,
@@ -89,7 +89,7 @@ pub enum Column {
     Lock = 28,
     /// The ledger: number big endian → a row in the log of accounts.
     Account = 32,
-    /// The ledger: (destination, number) big endian → consecutive credits, the last of which has that number.
+    /// The ledger: (destination, number of its last credit) big endian → a parcel.
     Outbox = 33,
     /// The ledger: peer shard → (outbox, cursor) channels at the newest cut.
     Link = 34,
@@ -200,23 +200,33 @@ pub struct Joined {
 pub struct Arrivals {
     /// Payments that join with this cut, in (payer, seq) order.
     pub joined: Vec<Joined>,
-    /// Credits consumed with this cut: (source, number of the credit, credit).
-    pub credited: Vec<(ShardAddress, u64, Credit)>,
     /// What this shard's objects have sent and the history records, in the order of the log, and then the cut's own refusals.
     pub paid: Vec<Credit>,
     /// The fee account and what it collects with this cut, unless that is nothing.
     pub fees: Option<(Address, Amount)>,
 }
 
-/// The credits that the history records with the cut of `epoch`. The other parameters are those of its [`Arrivals`].
+/// The credits of consumed parcels that end in shard `here`, each with its source and number. The shard passes the others on.
+pub fn arrived(
+    here: ShardAddress,
+    consumed: &[(ShardAddress, Vec<Parcel>)],
+) -> impl Iterator<Item = (ShardAddress, u64, &Credit)> {
+    let all = consumed.iter().flat_map(|(source, parcels)| {
+        parcels.iter().flat_map(Parcel::numbered).map(|(number, credit)| (*source, number, credit))
+    });
+    all.filter(move |(_, _, credit)| here.contains(&credit.payee))
+}
+
+/// The credits that the history of shard `here` records with the cut of `epoch`. `paid` and `fees` are those of its [`Arrivals`].
 #[must_use]
 pub fn recorded(
+    here: ShardAddress,
     epoch: Epoch,
-    credited: &[(ShardAddress, u64, Credit)],
+    consumed: &[(ShardAddress, Vec<Parcel>)],
     paid: &[Credit],
     fees: Option<(Address, Amount)>,
 ) -> Vec<Credit> {
-    let credited = credited.iter().map(|(_, _, credit)| credit).filter(|credit| credit.is_recorded());
+    let credited = arrived(here, consumed).map(|(_, _, credit)| credit).filter(|credit| credit.is_recorded());
     credited.chain(paid).cloned().chain(fees.map(|(account, sum)| Credit::of_fees(account, epoch, sum))).collect()
 }
 
@@ -347,8 +357,8 @@ pub enum CutError {
     /// A counter or sum does not fit.
     #[error("a counter of the ledger overflows")]
     Overflow,
-    /// A credit that is not for an account of this shard, or not from its source.
-    #[error("credit {number} of shard {source_shard} names an account of another shard")]
+    /// A credit that is missing, or whose route does not lead from its source to this shard.
+    #[error("credit {number} of shard {source_shard} is missing, or has left its route")]
     ForeignCredit {
         /// The source.
         source_shard: ShardAddress,
@@ -387,11 +397,11 @@ pub trait Ledger {
         &self,
         value: &CutValue,
         payments: &[Known<'_>],
-        credits: &[(ShardAddress, Vec<Credit>)],
+        credits: &[(ShardAddress, Vec<Parcel>)],
     ) -> Result<(), CutError>;
 
     /// Begins to execute a cut: `payments` (any order, repetitions and already joined ones allowed) and the consumed
-    /// `credits` (per source, in number order from the cursor) join. [`Ledger::continue_cut`] does the work. Until it is
+    /// `credits` (the parcels of each source, from its cursor on) join. [`Ledger::continue_cut`] does the work. Until it is
     /// done, the newest cut is the one before. `slice`: accounts and payments to be hashed at a time.
     ///
     /// # Errors
@@ -400,7 +410,7 @@ pub trait Ledger {
         &mut self,
         value: &CutValue,
         payments: &[Known<'_>],
-        credits: &[(ShardAddress, Vec<Credit>)],
+        credits: &[(ShardAddress, Vec<Parcel>)],
         slice: usize,
     ) -> Result<Arrivals, CutError>;
 
@@ -417,7 +427,7 @@ pub trait Ledger {
         &mut self,
         value: &CutValue,
         payments: &[Known<'_>],
-        credits: &[(ShardAddress, Vec<Credit>)],
+        credits: &[(ShardAddress, Vec<Parcel>)],
         writes: &mut Vec<Write>,
     ) -> Result<(Arrivals, Snapshot), CutError> {
         let arrivals = self.begin_cut(value, payments, credits, usize::MAX)?;
@@ -427,6 +437,9 @@ pub trait Ledger {
             }
         }
     }
+
+    /// Makes later cuts send credits along these routes. A ledger begins with [`Routes::STANDARD`].
+    fn follow(&mut self, routes: Routes);
 
     /// Forgets the payments that have been applied and are in no cut.
     fn drop_live(&mut self);

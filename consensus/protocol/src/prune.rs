@@ -8,8 +8,8 @@
 //! A batch's number goes with it, and raises its gateway's watermark ([`archive::watermark`]). No number up to that is voted on again.
 //!
 //! What stays, however old: the newest record of each kind that this replica has signed, each gateway's newest batch, evidence, batches that are
-//! not forgotten, hand-overs and closing headers, the nodes of the history, and credits that their shard has not consumed with the headers that
-//! show them.
+//! not forgotten, hand-overs and closing headers, the nodes of the history, credits that are not consumed, and the newest header of either side that
+//! lists a channel.
 
 mod retention;
 
@@ -100,8 +100,8 @@ pub struct Pruner {
     passed: BTreeMap<(Column, Vec<u8>), Vec<u8>>,
     /// By shard: the next of its headers to be read, and how many of our credits those before show as consumed.
     consumed: BTreeMap<ShardAddress, (Epoch, u64)>,
-    /// Own headers that were spared for the credits that they show. They go once a later header shows those.
-    spared: BTreeSet<Epoch>,
+    /// Headers that were spared as the newest ones to list a channel. They go once a later header lists it.
+    spared: BTreeSet<(ShardAddress, Epoch)>,
 }
 
 type Row = (Vec<u8>, Vec<u8>);
@@ -171,7 +171,7 @@ impl Pruner {
             }
             // A damaged row is skipped: what it refers to stays.
             let Some(owed) = &mut self.owed else { continue };
-            if owed.take_back(self.here, |write| writes.push(write)) {
+            if owed.take_back(|write| writes.push(write)) {
                 self.owed = None;
             }
         }
@@ -295,21 +295,19 @@ impl Pruner {
         Vec::new()
     }
 
-    /// Our credits that old headers of other shards show as consumed. They are payments too, so they stay if all payments do.
+    /// Our credits that old headers of other shards show as consumed. No history points to them, so they go even if all payments stay.
     fn credits(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let here = self.here;
-        for (shard, first) in horizon.headers.iter().filter(|(shard, _)| **shard != here && horizon.epoch > Epoch(0)) {
+        for (shard, first) in horizon.headers.iter().filter(|(shard, _)| **shard != here) {
             let end = *horizon.credits.get(shard).unwrap_or(first).max(first);
             let (next, consumed) = self.consumed.entry(*shard).or_default();
             while *next < end {
                 let left = usize::try_from(end.0.saturating_sub(next.0)).unwrap_or(usize::MAX);
                 let headers = archive::headers(reader, *shard, *next, left.min(SLICE_LONG));
                 *next = headers.last().and_then(|last| last.header.epoch.next()).map_or(end, |after| after.min(end));
-                let changes = headers.iter().filter(|old| old.header.epoch < end).flat_map(|old| old.changes.0.iter());
-                *consumed = changes
-                    .filter(|change| change.peer == here)
-                    .map(|change| change.received.count)
-                    .fold(*consumed, u64::max);
+                let changes =
+                    headers.iter().filter(|old| old.header.epoch < end).filter_map(|old| old.changes.with(here));
+                *consumed = changes.map(|change| change.received.count).fold(*consumed, u64::max);
             }
             let consumed = *consumed;
             let writes = self.take(reader, Column::Outbox, &shard_key(*shard), consumed);
@@ -322,10 +320,11 @@ impl Pruner {
 
     fn headers(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let changes = reader.range(Column::LastChange, &[], &[], usize::MAX);
-        let shown: BTreeSet<Epoch> = changes.iter().filter_map(|(_, value)| Epoch::from_bytes(value, 8).ok()).collect();
-        if !self.spared.is_subset(&shown) {
-            self.spared.clear();
-            self.passed.remove(&(Column::Header, shard_key(self.here)));
+        let ours = changes.iter().filter_map(|(_, value)| Some((self.here, Epoch::from_bytes(value, 8).ok()?)));
+        let theirs = archive::remote_shards(reader).into_iter().map(|(shard, remote)| (shard, remote.linked));
+        let needed: BTreeSet<(ShardAddress, Epoch)> = ours.chain(theirs).collect();
+        for (shard, _) in self.spared.extract_if(.., |spared| !needed.contains(spared)) {
+            self.passed.remove(&(Column::Header, shard_key(shard)));
         }
         for (shard, first) in &horizon.headers {
             let prefix = shard_key(*shard);
@@ -336,10 +335,9 @@ impl Pruner {
                 }
                 self.pass(Column::Header, &prefix, &rows);
                 let epoch = |key: &[u8]| archive::number_of(key).map(Epoch);
-                if *shard == self.here {
-                    self.spared.extend(rows.iter().filter_map(|(key, _)| epoch(key)).filter(|old| shown.contains(old)));
-                }
-                let is_spared = |epoch| *shard == self.here && shown.contains(&epoch);
+                let is_spared = |epoch| needed.contains(&(*shard, epoch));
+                let spared = rows.iter().filter_map(|(key, _)| epoch(key)).filter(|epoch| is_spared(*epoch));
+                self.spared.extend(spared.map(|epoch| (*shard, epoch)));
                 let old = rows.into_iter().filter(|(key, _)| {
                     epoch(key).is_none_or(|epoch| !is_spared(epoch) && !archive::has_hand_over(reader, *shard, epoch))
                 });

@@ -7,7 +7,7 @@ use crate::peer_clocks::ClockStatus;
 use crate::ports::{Ledger, Reader};
 use crate::replica::Replica;
 use crate::timeouts::RoundTrip;
-use smt_types::credit::{Channel, Credit};
+use smt_types::credit::Credit;
 use smt_types::message::NodeId;
 use smt_types::{
     Address, Committee, Digest, Epoch, Lamport, LogHead, PaymentId, Reconfiguration, ReplicaIndex, Rules, ShardAddress,
@@ -109,10 +109,16 @@ impl<L: Ledger> Replica<L> {
         self.id.params.epoch_us
     }
 
-    /// What `peer` has consumed of our credits, as far as its newest header here says.
+    /// How many of our credits `peer` has consumed, as far as its newest header here says.
     #[must_use]
-    pub fn consumed_by(&self, peer: ShardAddress) -> Channel {
+    pub fn consumed_by(&self, peer: ShardAddress) -> u64 {
         self.parts.links.remote_headers.consumed_by(peer)
+    }
+
+    /// Each shard with which there is a channel, and the number of our credits that it is not known to have consumed.
+    pub fn unacknowledged(&self) -> impl Iterator<Item = (ShardAddress, u64)> {
+        let channels = self.ledger.channels().0.into_inner().into_iter();
+        channels.map(|link| (link.peer, link.sent.count.saturating_sub(self.consumed_by(link.peer))))
     }
 
     /// Payments in the gateway's queue.

@@ -6,9 +6,8 @@ use crate::context::Cx;
 use crate::effect::Event;
 use crate::ports::Column;
 use crate::prune::HEADERS_MIN;
-use smt_types::credit::Channel;
+use smt_types::ShardAddress;
 use smt_types::header::CertifiedHeader;
-use smt_types::{Epoch, ShardAddress};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// All other shards.
@@ -21,7 +20,7 @@ pub(crate) struct RemoteHeaders {
 
 impl RemoteHeaders {
     /// Stores a certified header of another shard. Returns whether it was new. Very old ones are not stored, because anybody could fill the disk
-    /// with history.
+    /// with history. The exception is the newest one that lists the channels with this shard, which peers may request.
     pub(crate) fn take(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) -> bool {
         let (shard, epoch) = (certified.header.shard, certified.header.epoch);
         if let Some(known) = archive::header(cx.reader, shard, epoch) {
@@ -31,17 +30,14 @@ impl RemoteHeaders {
             }
             return false;
         }
-        let is_old = self.is_old(shard, epoch);
         let remote = self.known.entry(shard).or_default();
         let before = *remote;
         remote.newest = remote.newest.max(epoch);
-        let change = certified.changes.0.iter().find(|change| change.peer == cx.id.node.shard);
-        // Counts only grow. After a state was fetched, they are known without a header.
-        if let Some(change) =
-            change.filter(|change| epoch > remote.linked && change.received.count >= remote.consumed.count)
-        {
-            (remote.linked, remote.consumed) = (epoch, change.received);
+        if let Some(change) = certified.changes.with(cx.id.node.shard) {
+            remote.linked = remote.linked.max(epoch);
+            remote.consumed = remote.consumed.max(change.received.count);
         }
+        let is_old = epoch.0.saturating_add(HEADERS_MIN) < remote.newest.0 && epoch != remote.linked;
         let row = archive::put(Column::Other, archive::shard_key(shard), remote);
         if *remote != before {
             cx.write(row);
@@ -52,24 +48,14 @@ impl RemoteHeaders {
         !is_old
     }
 
-    /// Whether a header is so far behind its shard's newest one that it would be deleted anyway.
-    pub(crate) fn is_old(&self, shard: ShardAddress, epoch: Epoch) -> bool {
-        self.known.get(&shard).is_some_and(|remote| epoch.0.saturating_add(HEADERS_MIN) < remote.newest.0)
-    }
-
     /// Whether this replica has seen two certified headers of one epoch of a shard since its start. It then names no credits of that shard.
     pub(crate) fn is_forked(&self, shard: ShardAddress) -> bool {
         self.forked.contains(&shard)
     }
 
-    /// What `peer` has consumed of this shard's credits, as far as its headers here say.
-    pub(crate) fn consumed_by(&self, peer: ShardAddress) -> Channel {
-        self.known.get(&peer).map(|remote| remote.consumed).unwrap_or_default()
-    }
-
-    /// Its newest header here that changed a channel with this shard.
-    pub(crate) fn linked(&self, peer: ShardAddress) -> Option<Epoch> {
-        self.known.get(&peer).map(|remote| remote.linked).filter(|epoch| epoch.0 > 0)
+    /// How many of this shard's credits `peer` has consumed, as far as its headers here say.
+    pub(crate) fn consumed_by(&self, peer: ShardAddress) -> u64 {
+        self.known.get(&peer).map_or(0, |remote| remote.consumed)
     }
 
     /// After a start.

@@ -72,8 +72,15 @@ impl<L: Ledger> Replica<L> {
     ///
     /// `None` if the network has no such shard or the shard no such replica.
     #[must_use]
-    pub fn recover(config: Config, signer: Box<dyn Signer>, ledger: L, reader: &dyn Reader, now: u64) -> Option<Self> {
+    pub fn recover(
+        config: Config,
+        signer: Box<dyn Signer>,
+        mut ledger: L,
+        reader: &dyn Reader,
+        now: u64,
+    ) -> Option<Self> {
         let Config { node: seat, network, params } = config;
+        ledger.follow(network.routes);
         let first = network.committee(seat.shard)?.clone();
         if !first.has(seat.replica) && !seat.is_follower() {
             return None;
@@ -302,8 +309,8 @@ fn on_message(parts: &mut Parts, cx: &mut Cx<'_>, from: NodeId, message: Verifie
             let need = epoch.need_for(cx.id, (certificate.gateway, certificate.number, certificate.header));
             certify.on_certificate(cx, fetcher, from, *certificate, need)
         }
-        Message::Chain(part) => links.on_chain(cx, fetcher, from, &part, &epoch.named_sources(cx)),
-        Message::Credits(credits) => links.on_credits(cx, fetcher, from, *credits),
+        Message::Chain(part) => links.on_chain(cx, from, &part, &epoch.named_sources(cx)),
+        Message::Credits(credits) => links.on_credits(cx, from, *credits, &epoch.named_sources(cx)),
         Message::Applied(applied) => return certify.on_applied(cx, fetcher, *applied),
         Message::Contested(pair) => return certify.on_contested(cx, *pair),
         Message::Report(report) => return parts.on_report(cx, from, *report),

@@ -1,15 +1,14 @@
 //! Which replicas stay connected to each other.
 //!
-//! A *district* is a triangle of 27 shards, or the whole of a smaller network. Two shards are *adjacent* if they are in one district, or if
-//! their words differ in one trit. A replica's *partners* are its committee, and the replica of its index in each adjacent shard. So each
-//! level above a district adds two partners, and gossip reaches every replica of a triangle without leaving it.
+//! A replica's *partners* are its committee, and the replica of its index in each [adjacent](crate::routes) shard. So each level above a
+//! district adds two partners, and gossip reaches every replica of a triangle without leaving it.
 
 use crate::config::Network;
+use crate::routes::Routes;
 use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 
-/// Levels of a district.
-pub const DISTRICT_LEVELS: u8 = 3;
+pub use crate::routes::DISTRICT_LEVELS;
 
 /// Up to this many replicas, all are partners.
 const FULL_MESH_MAX: usize = 27;
@@ -17,17 +16,12 @@ const FULL_MESH_MAX: usize = 27;
 /// The district of a shard.
 #[must_use]
 pub fn district(shard: ShardAddress) -> ShardAddress {
-    shard.prefix(shard.level().saturating_sub(DISTRICT_LEVELS)).unwrap_or(ShardAddress::ROOT)
+    Routes::STANDARD.district(shard)
 }
 
 /// The shards that are adjacent to `shard`, those of its district first.
 pub fn adjacent(shard: ShardAddress) -> impl Iterator<Item = ShardAddress> {
-    let changed = move |at: u8, trit: u8| {
-        (0..shard.level())
-            .try_fold(ShardAddress::ROOT, |word, i| word.child(if i == at { trit } else { shard.trit(i)? }))
-    };
-    let outside = (0..district(shard).level()).flat_map(move |at| (0..3).filter_map(move |trit| changed(at, trit)));
-    district(shard).shards(shard.level()).chain(outside).filter(move |other| *other != shard)
+    Routes::STANDARD.adjacent(shard)
 }
 
 /// The fewest steps between adjacent shards that lead from one shard to another: at most seven.
@@ -43,7 +37,7 @@ impl Network {
     pub fn partners(&self, node: NodeId) -> Vec<NodeId> {
         let is_small = self.committees.iter().flat_map(|committee| committee.members()).nth(FULL_MESH_MAX).is_none();
         let mates = self.seats(node.shard).filter(|mate| *mate != node);
-        let others = adjacent(node.shard).flat_map(|shard| self.seats(shard));
+        let others = self.routes.adjacent(node.shard).flat_map(|shard| self.seats(shard));
         mates.chain(others.filter(|other| is_small || other.replica == node.replica)).collect()
     }
 }

@@ -154,20 +154,17 @@ impl Gate {
                 let message = Message::HandOver(Box::new(self.roster.take(hand_over, checker)?));
                 return Ok(VerifiedMessage { message, payments });
             }
-            Message::Ask(_) => {}
+            Message::Ask(_) | Message::Chain(_) => {}
             _ if from.shard != here => return Err(Refused::Foreign("message")),
             Message::HeaderSignature(signed) => {
-                self.under(&self.roster.signer_of(&signed.header)?.0).message(&message)?
+                self.under(&self.roster.signer_of(&signed.header)?.0).message(&message)?;
             }
             _ => {
                 // A replica that is behind needs the records of closed committees. The core ignores all but those of its own.
                 let known = self.roster.of(here).ok_or(Refused::Foreign("message"))?;
                 let named = known.committees().rev().find(|committee| message.is_of(committee));
                 let under = self.under(named.ok_or(Refused::Unknown(message.kind()))?);
-                match &message {
-                    Message::Batch(batch, vote) => payments = under.batch(batch, vote.as_deref())?,
-                    other => under.message(other)?,
-                }
+                payments = under.message(&message)?;
             }
         }
         Ok(VerifiedMessage { message, payments })
@@ -242,7 +239,8 @@ struct Under<'a> {
 }
 
 impl Under<'_> {
-    fn message(&self, message: &Message) -> Result<(), Refused> {
+    /// Verifies a message. Returns its payments if it is a batch.
+    fn message(&self, message: &Message) -> Result<BatchPayments, Refused> {
         match message {
             Message::Header(_)
             | Message::Credits(_)
@@ -250,7 +248,7 @@ impl Under<'_> {
             | Message::Ask(_)
             | Message::Time(_)
             | Message::Chain(_) => {}
-            Message::Batch(batch, vote) => drop(self.batch(batch, vote.as_deref())?),
+            Message::Batch(batch, vote) => return self.batch(batch, vote.as_deref()),
             Message::Vote(vote, advice) => {
                 self.vote(vote)?;
                 for (_, refusal) in advice.iter() {
@@ -306,7 +304,7 @@ impl Under<'_> {
                 }
             }
         }
-        Ok(())
+        Ok(BatchPayments::default())
     }
 
     fn item(&self, replica: ReplicaIndex, digest: Digest, signature: Signature) -> Option<Signed> {

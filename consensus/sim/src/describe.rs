@@ -1,6 +1,7 @@
 //! Effects and messages in a line, for the event log.
 
 use smt_consensus::{Effect, Event};
+use smt_types::credit::Stretch;
 use smt_types::message::Message;
 
 /// An event.
@@ -50,9 +51,8 @@ pub fn brief(message: &Message) -> String {
         Message::Decision(d) => format!("decision {}", d.value.epoch),
         Message::HeaderSignature(s) => format!("header signature {} by {}", s.header.epoch, s.signature.replica),
         Message::Header(h) => format!("header {} of {}", h.header.epoch, h.header.shard),
-        Message::Credits(b) => {
-            format!("credits {}+{} under header {}", b.first, b.credits.len(), b.header.header.epoch)
-        }
+        Message::Credits(b) => format!("credits {} under header {}", numbers(&b.parcels), b.header.header.epoch),
+        Message::Chain(part) => format!("credits {} of {}", numbers(&part.parcels), part.source),
         Message::Ask(ask) => format!("{ask:?}"),
         Message::Operations(list) => {
             format!("operations {:?}", list.iter().map(|s| s.operation.id()).collect::<Vec<_>>())
@@ -74,4 +74,10 @@ pub fn brief(message: &Message) -> String {
         Message::LogCertificate(c) => format!("quorum of {:?} for entry {}", c.phase, c.point.position),
         other => other.kind().into(),
     }
+}
+
+/// The numbers of the credits in a stretch.
+fn numbers(Stretch(parcels): &Stretch) -> String {
+    let ends = parcels.first().zip(parcels.last());
+    ends.map_or("none".into(), |(first, last)| format!("{}..{}", first.before().count, last.after().count))
 }

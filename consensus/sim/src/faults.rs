@@ -137,6 +137,12 @@ pub struct Faults {
     pub rogue: bool,
     /// How far all clocks of one shard are ahead for a few seconds; 0 for not at all.
     pub leap: u64,
+    /// Whether districts have three shards, and messages between shards pass only between partners.
+    pub is_routed: bool,
+    /// Mean time between two shards that die or become slow for some seconds; 0 for none.
+    pub relay_trouble: u64,
+    /// Credits that one cut consumes, if that is fewer than usual although the other limits are not small.
+    pub cut_credits: Option<u64>,
 }
 
 impl Faults {
@@ -256,6 +262,19 @@ impl Faults {
         if self.liars > 0 {
             // Beside the liars, each further fault takes the quorum away.
             (self.crash, self.partition, self.loss) = (self.crash * 4, self.partition * 3, self.loss / 2);
+        }
+    }
+
+    /// Draws what troubles credits on long routes. Few operations are called, because many shards are costly to simulate.
+    pub fn draw_routed(&mut self, random: &mut Random) {
+        self.is_routed = true;
+        self.relay_trouble = random.pick(&[0, 3_000_000, 3_000_000, 10_000_000]);
+        self.cut_credits = random.pick(&[None, Some(36), Some(120)]);
+        self.rogue = self.level > 0 && random.chance(200);
+        self.call_every = random.pick(&[0, 2_000_000, 2_000_000]);
+        self.traders = self.call_every > 0 && !self.rogue && random.chance(700);
+        if random.chance(300) {
+            self.mute = Some((random.pick(&["credits", "chain", "header", "ask"]), random.pick(&[200, 500])));
         }
     }
 

@@ -4,12 +4,13 @@ use crate::keys::StandIn;
 use crate::lab::Lab;
 use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::codec::Bounded;
-use smt_types::credit::Credit;
+use smt_types::credit::{Channel, Credit, CreditBundle, Parcel, Stretch};
+use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
 use smt_types::report::BatchBits;
 use smt_types::vote::{Applied, Certificate, Vote, VotePart};
 use smt_types::{
-    Address, Amount, BatchNumber, Bitmap, DenseTime, Digest, Epoch, Lamport, PaymentId, ReplicaIndex, Seq, Signature,
-    SignedPayment, Signer,
+    Address, Amount, BatchNumber, Bitmap, DenseTime, Digest, Epoch, Lamport, PaymentId, ReplicaIndex, Seq,
+    ShardAddress, Signature, SignedPayment, Signer,
 };
 
 /// A batch of replica `gateway`, over any payments.
@@ -62,6 +63,28 @@ pub fn applied(node: usize, committee: Digest, header: Digest, bits: Bitmap, ope
 pub fn credit(payer: Address, seq: u64, id: [u8; 32], payee: Address, amount: u64) -> Credit {
     let (seq, payment, amount) = (Seq(seq), PaymentId(Digest(id)), Amount(amount));
     Credit { payer, seq, payment, payee, amount, content: Default::default() }
+}
+
+/// A chain in which each credit has a parcel of its own, so that a cut can stop after any of them.
+#[must_use]
+pub fn one_by_one(credits: &[Credit]) -> Vec<Parcel> {
+    let next = |channel: &mut Channel, credit: &Credit| {
+        Parcel::new(*channel, vec![credit.clone()]).inspect(|parcel| *channel = parcel.after())
+    };
+    credits.iter().scan(Channel::default(), next).collect()
+}
+
+/// Parcels under a header that the keys of the first shard have signed just now. Its outbox ends with the last of them.
+#[must_use]
+pub fn bundle(lab: &Lab, epoch: Epoch, destination: ShardAddress, parcels: Vec<Parcel>) -> CreditBundle {
+    let (sent, received) = (parcels.last().unwrap().after(), Channel::default());
+    let changes = LinkChanges(Bounded::truncated(vec![LinkChange { peer: destination, sent, received }]));
+    let mut header = lab.shape.network.genesis_headers[0].clone();
+    (header.epoch, header.links, header.dense.time_us) = (epoch, changes.digest(), lab.now);
+    let sign = |seat: usize| header.sign(ReplicaIndex(seat as u8), &StandIn::new(seat as u64));
+    let signatures = Bounded::truncated((0..lab.shape.network.committees[0].quorum()).map(sign).collect());
+    let header = CertifiedHeader { header, changes, signatures };
+    CreditBundle { header, destination, parcels: Stretch(Bounded::truncated(parcels)) }
 }
 
 /// A report's entry for a batch that does not exist, before all others in every order.

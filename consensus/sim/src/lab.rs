@@ -90,8 +90,12 @@ pub struct Lab {
     pub hold_max: usize,
     /// Its [`Params::answer_wait_us`], likewise. With 0, each call gets a batch or an entry of its own, as crafted schedules need.
     pub answer_wait_us: u64,
+    /// Its [`Params::cut_credits`], likewise.
+    pub cut_credits: u64,
     /// Whether published headers arrive.
     pub gossips: bool,
+    /// Whether messages pass only between seats that [`Shape::connects`].
+    pub is_sparse: bool,
 }
 
 impl Lab {
@@ -124,7 +128,9 @@ impl Lab {
             epoch_us: Params::default().epoch_us,
             hold_max: Params::default().hold_max,
             answer_wait_us: 0,
+            cut_credits: Params::default().cut_credits,
             gossips: true,
+            is_sparse: false,
         };
         for shard in &shape.shards {
             for replica in 0..shape.replicas {
@@ -206,6 +212,8 @@ impl Lab {
             watch: self.watch.clone(),
             broken: self.broken.clone(),
             gossips: self.gossips,
+            is_sparse: self.is_sparse,
+            cut_credits: self.cut_credits,
             cut_slice: self.cut_slice,
             backlog_bytes: self.backlog_bytes,
             hold_max: self.hold_max,
@@ -250,9 +258,9 @@ impl Lab {
     /// Starts a replica from its store.
     pub fn start(&mut self, node: usize) {
         self.note(node, b"start");
-        let Lab { cut_slice, backlog_bytes, hold_max, answer_wait_us, .. } = *self;
+        let Lab { cut_slice, backlog_bytes, hold_max, answer_wait_us, epoch_us, cut_credits, .. } = *self;
         let params =
-            Params { answer_wait_us, cut_slice, backlog_bytes, hold_max, epoch_us: self.epoch_us, ..Params::default() };
+            Params { answer_wait_us, cut_slice, backlog_bytes, hold_max, epoch_us, cut_credits, ..Params::default() };
         let at = &mut self.places[node];
         let now = self.now.saturating_add_signed(at.ahead_us);
         at.replica = Some(at.machine.start(&self.shape, &at.store, params, now).unwrap());
@@ -344,7 +352,8 @@ impl Lab {
 
     /// A message leaves for each machine of a seat that `fits`, unless it follows.
     fn post(&mut self, from: usize, message: &Message, fits: impl Fn(NodeId) -> bool) {
-        let members = self.places.iter().enumerate().filter(|(_, at)| fits(at.id) && !at.follows());
+        let is_reached = |at: &Node| !self.is_sparse || self.shape.connects(self.places[from].id, at.id);
+        let members = self.places.iter().enumerate().filter(|(_, at)| fits(at.id) && !at.follows() && is_reached(at));
         self.mail.extend(members.map(|(to, _)| Mail { from, to, message: message.clone() }));
     }
 

@@ -13,6 +13,8 @@
 //! With [`Options::small`], a seed also draws limits that a run can fill, and opponents without a script: members ([`improviser`]), owners
 //! ([`clients`]) and a whole shard ([`rogue`]).
 //!
+//! With [`Options::routed`], districts have three shards, so that credits pass through other shards, which may be dead or slow.
+//!
 //! | module | searches for |
 //! | --- | --- |
 //! | [`world`] | broken invariants in random runs |

@@ -27,6 +27,7 @@ const USAGE: &str = "smt-sim: seeded simulation of whole networks, with faults, 
   --shards N        1, 3, 9 or 27 shards of three replicas; otherwise each seed draws three to nine replicas
   --liars N         a committee of nine with N Byzantine replicas, in each of these forms
   --small           each seed draws small limits, committees of three, four or nine, and opponents without a script
+  --routed          districts of three shards, so that credits take two hops among 9 shards (the default) and three among 27
   --seats           every seed replaces seats; with --no-seats none does, and otherwise a third
   --lying-sequencer a committee of nine whose first sequencer signs two entries at each position, while another member withholds
   --planted NAME    with a known bug (not in a release build); succeeds if a seed catches it
@@ -85,6 +86,7 @@ fn switch(options: &mut Options, flag: &str) -> bool {
         "--trace" => options.trace = true,
         "--seats" | "--no-seats" => options.seats = Some(flag == "--seats"),
         "--small" => options.small = true,
+        "--routed" => options.routed = true,
         "--lying-sequencer" => options.lying_sequencer = true,
         _ => return false,
     }
@@ -172,6 +174,7 @@ fn summary(totals: &Totals, started: Instant) {
         "{} payments certified, {} credited in another shard, {} contested slots voided, {} cuts, {} steps",
         totals.certified, totals.credited, totals.voided, totals.cuts, totals.steps
     );
+    println!("{} times a shard has passed a credit on", totals.relayed);
     let (operations, logs) = totals.operations;
     println!("{operations} operations on objects, {logs} logs that got another sequencer");
     println!(

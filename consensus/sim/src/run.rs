@@ -27,6 +27,9 @@ pub struct Options {
     pub lying_sequencer: bool,
     /// The seed draws small limits, committees of three, four or nine, and opponents without a script. `liars` and `level` are ignored.
     pub small: bool,
+    /// Districts have three shards, so that credits pass through other shards, and only partners are connected. There are nine shards unless
+    /// `level` is given. `liars`, `lying_sequencer` and `small` are ignored.
+    pub routed: bool,
 }
 
 impl Options {
@@ -44,7 +47,9 @@ impl Options {
         let seats = self.seats.map_or("", |seats| if seats { " --seats" } else { " --no-seats" });
         let sequencer = if self.lying_sequencer { " --lying-sequencer" } else { "" };
         let small = if self.small { " --small" } else { "" };
-        format!("smt-sim --seed {seed} --seconds {seconds} --liars {liars}{shards}{seats}{sequencer}{small} --trace")
+        let routed = if self.routed { " --routed" } else { "" };
+        let kind = format!("--liars {liars}{shards}{seats}{sequencer}{small}{routed}");
+        format!("smt-sim --seed {seed} --seconds {seconds} {kind} --trace")
     }
 }
 
@@ -59,6 +64,7 @@ impl Default for Options {
             seats: None,
             lying_sequencer: false,
             small: false,
+            routed: false,
         }
     }
 }
@@ -132,6 +138,8 @@ pub struct Totals {
     pub certified: u64,
     /// Payments credited in another shard.
     pub credited: u64,
+    /// How often a shard has passed a credit on.
+    pub relayed: u64,
     /// Contested slots voided.
     pub voided: u64,
     /// Operations on objects that have run, and hand-overs to another sequencer.
@@ -170,6 +178,7 @@ impl Totals {
         }
         self.certified += outcome.counts.certified;
         self.credited += outcome.counts.credited;
+        self.relayed += outcome.counts.relayed;
         self.deleted += outcome.counts.deleted;
         self.voided += outcome.counts.voided;
         self.operations.0 += outcome.counts.operations;

@@ -2,9 +2,12 @@
 
 use crate::keys;
 use smt_consensus::Network;
+use smt_consensus::routes::Routes;
 use smt_ledger::GenesisState;
 use smt_types::codec::Bounded;
+use smt_types::message::NodeId;
 use smt_types::{Address, Amount, Committee, Genesis, Limits, NetworkId, Prices, PublicKey, Rules, ShardAddress};
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// The number of every simulated network.
@@ -27,6 +30,9 @@ pub const PRICED: Limits = Limits {
     prices: Some(Prices { fee: Amount(2), unit_price: Amount(1), units_max: 1 << 15 }),
     ..Limits::DEVELOPMENT
 };
+
+/// Routes through districts of three shards. A credit takes up to two hops among 9 shards, and up to three among 27.
+pub const SHRUNK: Routes = Routes { district_levels: 1 };
 
 /// An account's owner.
 #[derive(Clone, Copy, Debug)]
@@ -56,6 +62,16 @@ pub struct Shape {
     pub owners: Vec<Owner>,
     /// With prices, one rich owner in each shard, who buys storage and gas for others. Nobody pays these.
     pub patrons: Vec<Owner>,
+    /// The seats that are partners across shards and have the same index.
+    partners: BTreeSet<(NodeId, NodeId)>,
+}
+
+impl Shape {
+    /// Whether two seats would be connected in a large network, where a replica has only one partner in each adjacent shard.
+    #[must_use]
+    pub fn connects(&self, one: NodeId, other: NodeId) -> bool {
+        one.shard == other.shard || self.partners.contains(&(one, other))
+    }
 }
 
 /// The shape with 3^`level` shards of `replicas` replicas. Built once: genesis costs a millisecond a shard.
@@ -67,16 +83,24 @@ pub fn shape(level: u8, replicas: usize) -> Arc<Shape> {
 /// The same with other limits.
 #[must_use]
 pub fn shape_with(level: u8, replicas: usize, limits: Limits) -> Arc<Shape> {
+    shape_along(level, replicas, limits, Routes::STANDARD)
+}
+
+/// The same with other routes.
+#[must_use]
+pub fn shape_along(level: u8, replicas: usize, limits: Limits, routes: Routes) -> Arc<Shape> {
     static SHAPES: Mutex<Vec<Arc<Shape>>> = Mutex::new(Vec::new());
     let mut shapes = SHAPES.lock().unwrap_or_else(PoisonError::into_inner);
-    let is_it = |shape: &&Arc<Shape>| (shape.level, shape.replicas, shape.genesis.limits) == (level, replicas, limits);
+    let is_it = |shape: &&Arc<Shape>| {
+        (shape.level, shape.replicas, shape.genesis.limits, shape.network.routes) == (level, replicas, limits, routes)
+    };
     shapes.iter().find(is_it).cloned().unwrap_or_else(|| {
-        shapes.push(Arc::new(build(level, replicas, limits)));
+        shapes.push(Arc::new(build(level, replicas, limits, routes)));
         shapes[shapes.len() - 1].clone()
     })
 }
 
-fn build(level: u8, replicas: usize, limits: Limits) -> Shape {
+fn build(level: u8, replicas: usize, limits: Limits, routes: Routes) -> Shape {
     let shards: Vec<ShardAddress> = ShardAddress::all(level).collect();
     let mut owners: Vec<Owner> = Vec::new();
     let mut number = 0;
@@ -128,6 +152,7 @@ fn build(level: u8, replicas: usize, limits: Limits) -> Shape {
     let network = Network {
         id: NETWORK,
         level,
+        routes,
         committees: committees.into_iter().map(Arc::new).collect(),
         supply: state.supply,
         limits: genesis.limits,
@@ -135,5 +160,8 @@ fn build(level: u8, replicas: usize, limits: Limits) -> Shape {
         genesis_headers: state.headers,
         genesis_tree: state.tree,
     };
-    Shape { level, replicas, shards, network: Arc::new(network), genesis, owners, patrons }
+    let seats = shards.iter().flat_map(|shard| network.seats(*shard));
+    let pairs = seats.flat_map(|seat| network.partners(seat).into_iter().map(move |partner| (seat, partner)));
+    let partners = pairs.filter(|(seat, partner)| seat.replica == partner.replica).collect();
+    Shape { level, replicas, shards, network: Arc::new(network), genesis, owners, patrons, partners }
 }

@@ -11,6 +11,7 @@
 //! | [`objects`] | 18: payments and messages reach programs once and in order |
 //! | [`seats`] | 19 to 21: what a closing cut holds, who signs before and after it, and that a global cut shows it |
 //! | [`rogue`] | 30: whatever another shard signs, a shard holds no more than all money |
+//! | [`routes`] | 35: credits keep to their routes and their order, and leave nothing behind where they pass through |
 //! | [`budget`] | 26: objects use no more fuel and bytes than their shard's budgets allow |
 //! | [`gas`] | 31 to 34: money backs all gas, work is paid for by its payer alone, and a sponsor loses at most its rates |
 //! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order, 27 storage is paid for |
@@ -28,6 +29,7 @@ pub mod objects;
 pub mod order;
 pub mod records;
 pub mod rogue;
+pub mod routes;
 pub mod seats;
 pub mod states;
 pub mod unlock;
@@ -276,7 +278,10 @@ impl Watch {
     pub fn step(&mut self, node: NodeId, effects: &Effects, store: &Store) -> Check {
         facts(&effects.writes).iter().try_for_each(|fact| self.fact(node, fact, store))?;
         effects.out.iter().try_for_each(|effect| match effect {
-            Effect::Send(_, message) | Effect::Broadcast(message) => self.leaves(node, message, store),
+            Effect::Send(to, message) => {
+                self.sends(node, *to, message).and_then(|()| self.leaves(node, message, store))
+            }
+            Effect::Broadcast(message) => self.leaves(node, message, store),
             Effect::Event(event) => self.event(node, event, store),
             Effect::Publish(_) | Effect::Reply(..) | Effect::Done(..) => Ok(()),
         })
@@ -326,6 +331,9 @@ impl Watch {
                     }
                     Stage::Received => Ok(()),
                 })
+            }
+            Event::Incoming { id, payee, .. } | Event::Credited { id, payee, .. } if !node.shard.contains(payee) => {
+                Err((routes::NAME, format!("{node} reports {id}, which it only passes on")))
             }
             Event::Credited { id, payee, amount, epoch } => {
                 let known = self.model.credited.get(id).copied();

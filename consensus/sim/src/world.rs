@@ -11,12 +11,13 @@ use crate::machine::Machine;
 use crate::random::Random;
 use crate::rogue::Rogue;
 use crate::run::Options;
-use crate::shape::{PRICED, Shape, shape_with};
+use crate::shape::{PRICED, SHRUNK, Shape, shape_along};
 use crate::store::Store;
 use crate::watch::{self, Broken, Fact, Watch};
 use smt_consensus::config::Params;
 use smt_consensus::executor::Job;
 use smt_consensus::prune::Pruner;
+use smt_consensus::routes::Routes;
 use smt_consensus::verify::Refused;
 use smt_consensus::{Effect, Effects, Input, Ledger, Replica};
 use smt_ledger::ShardLedger;
@@ -39,6 +40,7 @@ mod lasting;
 mod looking;
 mod pace;
 mod pruning;
+mod relays;
 mod replicas;
 mod seats;
 mod trouble;
@@ -75,6 +77,7 @@ enum Event {
     Crash,
     Partition,
     Heal { pairs: Vec<(usize, usize)> },
+    TroubleRelay,
     SpoilClock,
     CorrectClock { node: usize },
     Stray { shard: ShardAddress, every: u64, seq: u64 },
@@ -206,6 +209,8 @@ pub struct Counts {
     pub joined: u64,
     /// Payments credited in another shard.
     pub credited: u64,
+    /// How often a shard has passed a credit on.
+    pub relayed: u64,
     /// Contested slots that cuts have voided.
     pub voided: u64,
     /// Operations on objects that have run.
@@ -250,6 +255,8 @@ pub struct World {
     links: Vec<Vec<u64>>,
     /// Kinds of messages that an outage loses now.
     lost_kinds: &'static [&'static str],
+    /// Until when the links of a shard with all others are slow.
+    slow_until: BTreeMap<ShardAddress, u64>,
     pace: pace::Pace,
     queue: BinaryHeap<Reverse<Entry>>,
     order: u64,
@@ -289,8 +296,13 @@ impl World {
     /// The network that `seed` draws.
     #[must_use]
     pub fn new(seed: u64, options: Options) -> World {
-        let Options { seconds, trace, liars, level, digest, seats, lying_sequencer, small } = options;
-        let (liars, level) = if small { (0, None) } else { (if lying_sequencer { 2 } else { liars }, level) };
+        let Options { seconds, trace, liars, level, digest, seats, lying_sequencer, small, routed } = options;
+        let (small, lying_sequencer) = (small && !routed, lying_sequencer && !routed);
+        let (liars, level) = match (routed, small) {
+            (true, _) => (0, level.or(Some(2))),
+            (_, true) => (0, None),
+            _ => (if lying_sequencer { 2 } else { liars }, level),
+        };
         let mut random = Random::new(seed);
         let mut faults = Faults::draw(&mut random);
         if liars > 0 {
@@ -303,6 +315,8 @@ impl World {
         faults.liars = liars;
         if small {
             faults.draw_small(&mut random);
+        } else if routed {
+            faults.draw_routed(&mut random);
         }
         let mut lasting = Random::new(seed.rotate_left(48) ^ 0x1a57);
         faults.draw_lasting(faults.liars > 0, &mut lasting);
@@ -321,7 +335,7 @@ impl World {
         };
         faults.draw_hostile(seed);
         let limits = if faults.hostile { hostile::LIMITS } else { limits };
-        let shape = shape_with(faults.level, faults.replicas, limits);
+        let shape = shape_along(faults.level, faults.replicas, limits, if routed { SHRUNK } else { Routes::STANDARD });
         let mut nodes = Vec::new();
         for shard in &shape.shards {
             for replica in 0..shape.replicas {
@@ -353,6 +367,7 @@ impl World {
             lasting,
             running,
             lost_kinds: &[],
+            slow_until: BTreeMap::new(),
             queue: BinaryHeap::new(),
             order: 0,
             now: START_US,
@@ -502,6 +517,7 @@ impl World {
                 Event::Crash => self.crashes(),
                 Event::Partition => self.partition(),
                 Event::Heal { pairs } => self.heal(&pairs),
+                Event::TroubleRelay => self.trouble_relay(),
                 Event::SpoilClock => self.spoil_clock(),
                 Event::CorrectClock { node } => self.correct_clock(node),
                 Event::Stray { shard, every, seq } => self.stray(shard, every, seq)?,

@@ -3,12 +3,13 @@
 //! A credit with a memo for an object is a *message*. It gets exactly one *reply*, which has the answer, or the refusal and the money.
 
 mod bundle;
+mod parcel;
 
-pub use bundle::{ChainPart, CreditBundle, MAX_BUNDLE_CREDITS};
+pub use bundle::{ChainPart, CreditBundle};
+pub use parcel::{Channel, Descent, MAX_PARCEL_CREDITS, Parcel, Stretch};
 
 use crate::codec::Bounded;
 use crate::gas::{DECLARED_GAS, FEE_GAS, MESSAGE_GAS};
-use crate::hash::{self, Digest, Domain};
 use crate::payment::{MAX_CALL_BYTES, MAX_SENT_BYTES, Memo, is_memo_for, read_call};
 use crate::{Address, Amount, Epoch, PaymentId, Seq};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -47,17 +48,18 @@ impl Default for Content {
     }
 }
 
-/// One credit. Those to another shard are numbered 0, 1, 2, … per destination. Within a cut, signed payments come first, in (payer, seq) order.
-/// Those of objects follow in the order of the log, and then the replies to what the cut itself refuses.
+/// One credit. It keeps its bytes on its whole way, and gets a number in each channel that it passes: 0, 1, 2, and so on. Within a cut, signed
+/// payments come first, in (payer, seq) order. Those of objects follow in the order of the log, then the credits that the cut passes on, and
+/// then the replies to what the cut itself refuses.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Credit {
-    /// The paying account, in the issuing shard.
+    /// The paying account.
     pub payer: Address,
     /// The payer's payment number. A reply keeps that of its message.
     pub seq: Seq,
     /// The payment.
     pub payment: PaymentId,
-    /// The account paid, in the destination shard.
+    /// The account that is paid.
     pub payee: Address,
     /// Base units.
     pub amount: Amount,
@@ -158,38 +160,5 @@ impl Credit {
     #[must_use]
     pub fn refused(&self, kind: &str, text: &str) -> Credit {
         self.reply(self.amount, Content::refusal(kind, text))
-    }
-}
-
-/// How far a channel from one shard to another has come: an outbox at the source, a cursor at the destination.
-///
-/// `chain` is H(previous chain, credit), starting at zeros: because a cursor always consumes a whole prefix in number
-/// order, a chain binds every credit as strongly as a tree would, in 32 bytes and one hash a credit. An empty
-/// memo is left out of the hash.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, BorshSerialize, BorshDeserialize)]
-pub struct Channel {
-    /// Credits so far; the next one has this number.
-    pub count: u64,
-    /// Their sum. Cumulative, never reset: turnover exceeds supply, so 64 bits would overflow.
-    pub sum: u128,
-    /// The chain over them.
-    pub chain: Digest,
-}
-
-impl Channel {
-    /// The channel after one more credit; `None` if a counter would overflow.
-    #[must_use]
-    pub fn extend(&self, credit: &Credit) -> Option<Channel> {
-        let Credit { payer, seq, payment, payee, amount, content } = credit;
-        let chain = if *content == Content::default() {
-            hash::hash_of(Domain::OutboxChain, &(self.chain, payer, seq, payment, payee, amount))
-        } else {
-            hash::hash_of(Domain::OutboxChain, &(self.chain, credit))
-        };
-        Some(Channel {
-            count: self.count.checked_add(1)?,
-            sum: self.sum.checked_add(u128::from(credit.amount.0))?,
-            chain,
-        })
     }
 }

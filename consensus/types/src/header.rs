@@ -148,6 +148,12 @@ impl LinkChanges {
         hash::hash_of(Domain::Links, self)
     }
 
+    /// The channels with `peer`, if they are listed.
+    #[must_use]
+    pub fn with(&self, peer: ShardAddress) -> Option<&LinkChange> {
+        self.0.iter().find(|change| change.peer == peer)
+    }
+
     /// Peers ascend strictly.
     #[must_use]
     pub fn is_well_formed(&self) -> bool {

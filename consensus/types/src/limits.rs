@@ -7,8 +7,11 @@ use std::ops::RangeInclusive;
 /// Longest message, in bytes.
 pub const MAX_MESSAGE_BYTES: usize = 4 << 20;
 
-/// Most source shards a report or cut names.
-pub const MAX_SOURCES: usize = 19_683;
+/// Most shards of a network.
+pub const MAX_SHARDS: usize = 19_683;
+
+/// Most shards with which one shard exchanges credits: 26 in its district, and two for each of the six levels above.
+pub const MAX_SOURCES: usize = 38;
 
 /// The highest [`Limits::arrivals_max`].
 pub const MAX_ARRIVALS: u32 = 1 << 16;

@@ -7,10 +7,11 @@ use crate::credit::{ChainPart, CreditBundle};
 use crate::cut::{CutVote, Decision, Proposal, ViewChange};
 use crate::evidence::{Evidence, SignedHeader};
 use crate::header::CertifiedHeader;
+use crate::limits::MAX_SHARDS;
 use crate::log::{Entry, LogCertificate, LogVote, SignedEntryHeader};
 use crate::operation::SignedOperation;
 use crate::payment::SignedPayment;
-use crate::report::{MAX_SOURCES, Report};
+use crate::report::Report;
 use crate::seat::HandOver;
 use crate::vote::{Applied, Certificate, Vote};
 use crate::{Committee, Digest, Epoch, ReplicaIndex, Seq, ShardAddress};
@@ -78,9 +79,10 @@ pub enum VoteRefusal {
 pub enum Ask {
     /// The batch with this header digest, with every vote known for it. Answer: `Batch`, `Certificate`.
     Batch(Digest),
-    /// Credits of a source for the asker's own shard, from number `first` up to `count`, without a header. Answer: `Chain`, from that shard.
+    /// Credits of a source for the asker's own shard, from number `first` up to `count`, without a header. Answer: `Chain` with the last of
+    /// them, from either shard.
     Chain {
-        /// The shard that paid.
+        /// The shard that has issued them.
         source: ShardAddress,
         /// The first number wanted.
         first: u64,
@@ -93,7 +95,8 @@ pub enum Ask {
     /// Headers of the asker's own shard from an epoch on, a bounded number. Answer: `Header`s; where the first has no quorum yet,
     /// `HeaderSignature`.
     Headers(Epoch),
-    /// Credits from one shard to another, from number `first` on. Answer: `Credits`.
+    /// The newest header that lists the channel from one shard to another, and its credits from number `first` on. Answer: `Credits` with the
+    /// last of them, or only the `Header`.
     Credits {
         /// The shard that paid.
         source: ShardAddress,
@@ -103,7 +106,7 @@ pub enum Ask {
         first: u64,
     },
     /// What has become of the credits of the asker's shard `of` that shard `by` does not seem to have consumed. Answer: the newest `Header` of
-    /// `by` that changed a channel between the two; or `Ask::Credits`, if those are missing there.
+    /// `by` that changed a channel between the two; and `Ask::Credits`, if those are not consumed there.
     Consumed {
         /// The shard that was paid.
         by: ShardAddress,
@@ -119,7 +122,7 @@ pub enum Ask {
     Log(Epoch, u64),
     /// Hand-overs that the asker lacks. It lists shards with the first epoch of their newest committee that it knows; of the others it knows
     /// the committee of genesis. Answer: `HandOver`s, a bounded number, those of listed shards first.
-    HandOvers(Bounded<(ShardAddress, Epoch), MAX_SOURCES>),
+    HandOvers(Bounded<(ShardAddress, Epoch), MAX_SHARDS>),
     /// As `Records`, in the later committee with this digest.
     RecordsIn(Digest),
     /// The peer's wall clock; the number is the asker's own, in microseconds since 1970. Answer: `Time`, from a member of its committee.

@@ -2,6 +2,7 @@
 
 use crate::codec::{Bounded, ascends};
 use crate::committee::MAX_REPLICAS;
+use crate::credit::Descent;
 use crate::hash::{self, Digest, Domain};
 use crate::limits::MAX_MESSAGE_BYTES;
 use crate::seat::{MAX_APPROVALS, Reconfiguration};
@@ -24,9 +25,6 @@ pub const MAX_CONTESTED: usize = 1024;
 
 /// Bytes that a contested slot takes in a report.
 pub const CONTESTED_BYTES: usize = 40;
-
-/// Bytes that a source takes in a report.
-pub const SOURCE_BYTES: usize = 53;
 
 /// Bits of one batch, listed in order of (gateway, number, header).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
@@ -60,6 +58,12 @@ pub struct SourceCount {
     pub epoch: Epoch,
     /// The [chain](crate::credit::Channel::chain) over them.
     pub chain: Digest,
+}
+
+impl From<SourceCount> for Descent {
+    fn from(SourceCount { count, chain, .. }: SourceCount) -> Descent {
+        Descent { count, chain }
+    }
 }
 
 /// A replica's signed report for an epoch. Signing the first one closes the epoch for this replica.

@@ -259,15 +259,19 @@ fn log_records() {
 }
 
 #[test]
-fn history_records() {
-    use smt_types::credit::{Content, Credit};
+fn history_records_and_parcels() {
+    use smt_types::credit::{Channel, Content, Credit, Parcel};
     use smt_types::proof::Record;
     let ([payer, payee], seq) = ([1, 2].map(|byte| Address::of_object([byte; 32])), Seq(5));
     let content = Content::Memo(smt_types::payment::call_memo(2, &[0x81, 7]).unwrap());
     let message =
         Credit { payer, seq, payment: PaymentId::of_message(&payer, seq), payee, amount: Amount(100), content };
     let answer = message.reply(Amount::ZERO, Content::Answer(Bounded::truncated(vec![0xf6])));
-    let credits = [message.clone(), answer, message.refused("sold_out", "too late")].map(Record::Credit);
+    let credits = [message.clone(), answer, message.refused("sold_out", "too late")];
+    let first = Parcel::new(Channel::default(), credits[..1].to_vec()).unwrap().after();
+    let second = Parcel::new(first, credits[1..].to_vec()).unwrap().after();
+    assert!(rows(&read()["log"], "chains").iter().eq([first, second].map(|after| after.chain.to_hex()).iter()));
+    let credits = credits.map(Record::Credit);
     let failure = Failure { cause: Cause::Refused, kind: "sold_out".into(), text: "any text".into() };
     let (id, events) = (OperationId(Digest([3; 32])), [(payer, "sold".to_owned(), vec![7])]);
     let operations =

@@ -2,7 +2,7 @@
 
 use crate::targets::files::with_file;
 use crate::targets::wire::{SEED, dev};
-use smt_consensus::{Ledger as _, Write, archive};
+use smt_consensus::{Ledger as _, Write, archive, links};
 use smt_genesis::address_book::Place;
 use smt_genesis::keys::{ReplicaSecrets, ReplicaSeeds};
 use smt_genesis::operator::Operator;
@@ -11,7 +11,7 @@ use smt_hierarchy as hierarchy;
 use smt_ledger::history::{StoredHistory, Transactions};
 use smt_ledger::light;
 use smt_ledger::objects::built_in;
-use smt_ledger::snapshot::{Head, StateChunk, Tree};
+use smt_ledger::snapshot::{Head, Outbox, StateChunk, Tree};
 use smt_replica::peers::Records;
 use smt_replica::sync;
 use smt_replica::sync::file::{Part, Writer};
@@ -22,7 +22,7 @@ use smt_sim::shape::Shape;
 use smt_sim::store::Store;
 use smt_store::{Column, Durability, Store as Database, StoreContext, WriteSet};
 use smt_types::batch::BatchPath;
-use smt_types::credit::ChainPart;
+use smt_types::credit::{ChainPart, Stretch};
 use smt_types::crypto::Field;
 use smt_types::evidence::{Evidence, SignedBatchHeader};
 use smt_types::hierarchy::global_root;
@@ -239,15 +239,15 @@ fn messages() -> Vec<Message> {
     let place = second.header.shard.index() * 3 + u32::from(second.header.gateway.0);
     second.signature = StandIn::new(u64::from(place)).sign(&second.header.digest());
     messages.push(Message::Evidence(Box::new(Evidence::Batches(Box::new([first, second])))));
-    // The chain that a cut names, which a replica asks its peers for only if it holds other credits.
+    // Credits without a header, which a replica requests only if it has missed some.
     let chain = messages.iter().find_map(|message| match message {
         Message::Credits(bundle) => {
-            Some(ChainPart { source: bundle.header.header.shard, first: bundle.first, credits: bundle.credits.clone() })
+            Some(ChainPart { source: bundle.header.header.shard, parcels: bundle.parcels.clone() })
         }
         _ => None,
     });
     let chain = chain.unwrap();
-    messages.push(Message::Ask(message::Ask::Chain { source: chain.source, first: chain.first, count: 1 }));
+    messages.push(Message::Ask(message::Ask::Chain { source: chain.source, first: 0, count: 1 }));
     messages.push(Message::Chain(Box::new(chain)));
     messages
 }
@@ -284,13 +284,15 @@ fn asks() -> Vec<sync::Ask> {
         sync::Ask::Standing,
         sync::Ask::Hold(epoch),
         sync::Ask::chunk(epoch, Tree::Accounts, &smt_trie::KeyPath::new(&[9; 32])),
-        sync::Ask::Outbox(shard, Some(3)),
+        sync::Ask::Outbox(shard),
         sync::Ask::Follow(message::Ask::Cut(epoch)),
+        sync::Ask::Parcels(shard, 3, 200),
     ]
 }
 
 fn answers() -> Vec<sync::Answer> {
     let State { head, chunks: [accounts, objects], messages, .. } = state();
+    let (outbox, parcels) = backlog();
     vec![
         sync::Answer::Standing(sync::Standing { decided: Epoch(9), oldest: Epoch(1), held: Some(Epoch(8)) }),
         sync::Answer::Head(Box::new(head.clone())),
@@ -298,7 +300,18 @@ fn answers() -> Vec<sync::Answer> {
         sync::Answer::Messages(messages.iter().take(2).cloned().collect()),
         sync::Answer::Gone,
         sync::Answer::Chunk(objects.clone()),
+        sync::Answer::Outbox(outbox),
+        sync::Answer::Parcels(parcels),
     ]
+}
+
+/// The first replica's outbox for the second shard, and its parcels, as if none of them were consumed.
+fn backlog() -> (Box<Outbox>, Stretch) {
+    let (State { node, store, head, .. }, destination) = (state(), shape().shards[1]);
+    let count = head.opening.links.with(destination).unwrap().sent.count;
+    let parcels = archive::stretch(store, smt_consensus::ports::Column::Outbox, destination, 0, count).unwrap();
+    let shown_by = links::own_header_for(store, node.shard, destination);
+    (Box::new(Outbox { destination, consumed: 0, shown_by }), parcels)
 }
 
 /// One record of a real replica.
@@ -376,6 +389,9 @@ fn snapshot(file: &Path) {
     writer.append(&Part::Head(Box::new(head.clone()))).unwrap();
     writer.append(&Part::Chunk(accounts.clone())).unwrap();
     writer.append(&Part::Chunk(objects.clone())).unwrap();
+    let (outbox, parcels) = backlog();
+    writer.append(&Part::Outbox(outbox)).unwrap();
+    writer.append(&Part::Parcels(parcels)).unwrap();
     writer.finish().unwrap();
 }
 

@@ -3,7 +3,7 @@
 use crate::{LightKey, NetworkKeyError};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 use smt_consensus::Network;
-use smt_consensus::topology::DISTRICT_LEVELS;
+use smt_consensus::routes::{DISTRICT_LEVELS, Routes};
 use smt_ledger::{GenesisState, LedgerError};
 use smt_types::genesis::GenesisError;
 use smt_types::{Committee, Digest, Genesis, ShardAddress};
@@ -39,6 +39,7 @@ pub fn network_of(genesis: &Genesis) -> Result<(Network, Digest), NetworkError> 
     let network = Network {
         id: genesis.network,
         level: genesis.level,
+        routes: Routes::STANDARD,
         committees: committees.into_iter().map(Arc::new).collect(),
         supply,
         limits: genesis.limits,

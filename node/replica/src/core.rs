@@ -13,7 +13,7 @@ use crate::indexer::Indexer;
 use crate::job::{Adoption, Job, Question};
 use crate::operations::Waiting;
 use crate::payments::{Checked, Replies, Room};
-use crate::peers::{Contact, PeerBook, Visits};
+use crate::peers::{Contact, PeerBook};
 use crate::programs::Programs;
 use crate::sync::{self, StateServer};
 use crate::watches::SubmitError;
@@ -55,7 +55,6 @@ pub(crate) struct Core {
     pub(crate) jobs: Receiver<Job>,
     pub(crate) swarm: SwarmHandle,
     pub(crate) peer_book: Arc<PeerBook>,
-    pub(crate) visits: Arc<Visits>,
     pub(crate) roster: Roster,
     pub(crate) contacts: broadcast::Sender<Contact>,
     /// What the replica was at its start. Swarm and endpoint are made for that.
@@ -432,7 +431,7 @@ impl Core {
             }
         }
         for (to, bodies) in outgoing {
-            let Some(peer) = self.visits.peer(to) else { continue };
+            let Some(peer) = self.peer_book.peer(to) else { continue };
             if let Err(refused) = self.swarm.send_all(peer, bodies) {
                 debug!(node = %me, %to, %refused, "message not sent");
             }

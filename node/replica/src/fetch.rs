@@ -108,6 +108,10 @@ impl Fetch {
                 info!(%node, has = %progress, "fetching the state");
                 self.tell(format!("fetching the shard's state: {progress}"), progress.percent);
             }
+            Step::Credits(shard, missing) => {
+                info!(%node, %shard, missing, "fetching the credits that another shard has not consumed");
+                self.tell(format!("fetching the last {missing} credits to shard {shard}"), 100);
+            }
         };
         let found = tokio::select! {
             biased;
@@ -212,7 +216,7 @@ fn store_beside(
 ) -> Result<ShardState, FetchError> {
     clear_spare_side(store, state.ledger.shard(), goes_on)?;
     state.ledger.move_beside(&Disk::new(store.clone()))?;
-    let is_stored = store.commit_in_parts(&mut state.bulk(), goes_on)?;
+    let is_stored = state.store_bulk(store, goes_on).map_err(Box::new)?;
     if is_stored { Ok(state) } else { Err(FetchError::Paused) }
 }
 

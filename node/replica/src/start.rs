@@ -386,7 +386,6 @@ pub async fn start(
         swarm,
         peer_book: from.peer_book.clone(),
         roster: from.roster.clone(),
-        visits: handle.visits.clone(),
         contacts: handle.contacts.clone(),
         started_as: node,
         next_key: from.next_secrets.as_ref().map(ReplicaSecrets::key),

@@ -50,6 +50,8 @@ pub struct CoreSample {
     pub committee_since: u64,
     /// Each seat that has reported, with the number of changes that it approves.
     pub approvals: Vec<(String, usize)>,
+    /// Each adjacent shard with a channel, and the number of credits that it has not acknowledged.
+    pub outboxes: Vec<(String, u64)>,
 }
 
 /// Another replica.
@@ -254,6 +256,8 @@ metrics! {
         |s| known(s.cut.as_ref().map(|cut| float(cut.open)));
     Gauge "smt_supply_units" by "place": "Base units in the newest global cut: `balances` + `in_flight` - `early` never changes",
         supply;
+    Gauge "smt_outbox_credits" by "shard": "Credits for an adjacent shard, also relayed ones, that it has not acknowledged; they pile up while it is down",
+        |s| by(s.core.iter().flat_map(|core| &core.outboxes).map(|(shard, credits)| (shard.as_str(), float(*credits))));
     Counter "smt_payments_received_total": "Payments of the own shard received at this replica", |s| count(s.received);
     Counter "smt_payments_refused_total" by "kind": "Refused payments, by kind of error", |s| counts(&s.refused);
     Counter "smt_payments_total" by "stage": "Payments that have reached a stage at this replica", stages;

@@ -7,9 +7,9 @@ use clap::{Args, Subcommand};
 use smt_base::clock::Clock;
 use smt_base::output::{self, say};
 use smt_base::process;
-use smt_consensus::{Ledger as _, Roster, archive, links};
+use smt_consensus::{Column, Ledger as _, Roster, archive, links};
 use smt_gossip::{Multiaddr, PeerAddr, SwarmConfig, SwarmHandle, keypair_from_seed};
-use smt_ledger::snapshot::{Coverage, Unconsumed};
+use smt_ledger::snapshot::{Coverage, Outbox};
 use smt_replica::disk_space::DISK_RESERVE_MIB;
 use smt_replica::peers::{self, Authenticator, Names, PeerBook};
 use smt_replica::start::{self, StartReplica};
@@ -179,10 +179,10 @@ impl ExportCommand {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
         let search = Search { node, swarm: swarm.clone(), peer_book: peer_book.clone(), roster };
-        let report = |step| {
-            if let Step::Progress(progress) = step {
-                say(&progress.to_string());
-            }
+        let report = |step| match step {
+            Step::Needed => {}
+            Step::Progress(progress) => say(&progress.to_string()),
+            Step::Credits(shard, missing) => say(&format!("{missing} credits to shard {shard} are left")),
         };
         let found = search.run(Epoch(0), true, part, &report).await?;
         swarm.shutdown().await;
@@ -253,18 +253,19 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         output.append(&Part::Chunk(chunk))?;
     }
     for link in coverage.head().opening.links.0.iter().filter(|link| link.sent.count > 0) {
-        let consumed = replica.consumed_by(link.peer);
-        if consumed.count >= link.sent.count {
-            continue;
-        }
-        let mut credits = Unconsumed::new(link.peer, consumed);
-        let next = |credits: &Unconsumed| links::credits_for(&disk, shard, shard, link.peer, credits.next());
-        while let Some(bundle) = next(&credits)
-            && credits.take(coverage.head(), bundle)
-        {}
-        match credits.verify(coverage.head(), &succession, &RealChecker) {
-            Ok(()) => output.append(&Part::Unconsumed(Box::new(credits)))?,
-            Err(error) => say(&format!("left out: {error}")),
+        let shown_by = links::own_header_for(&disk, shard, link.peer);
+        let outbox = Outbox { destination: link.peer, consumed: replica.consumed_by(link.peer), shown_by };
+        let mut backlog = outbox.verify(coverage.head(), &succession, &RealChecker)?;
+        output.append(&Part::Outbox(Box::new(outbox)))?;
+        while let missing = backlog.missing()
+            && !missing.is_empty()
+        {
+            let stretch = archive::stretch(&disk, Column::Outbox, link.peer, missing.start, missing.end);
+            let Some(stretch) = stretch.filter(|stretch| backlog.take(stretch).is_ok()) else {
+                say(&format!("the store lacks the credits {missing:?} to shard {}, so they are left out", link.peer));
+                break;
+            };
+            output.append(&Part::Parcels(stretch))?;
         }
     }
     output.finish()?;
@@ -286,11 +287,11 @@ impl ImportCommand {
         );
         let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
         Store::create(state, &context, &start::identity(genesis_hash, node), |store| {
-            store.commit_in_parts(&mut snapshot.bulk(), &|| true)?;
+            snapshot.store_bulk(&store, &|| true)?;
             let mut disk = Disk::new(store);
             disk.push(snapshot.ledger.replacing());
             disk.push(snapshot.writes(node.replica, Epoch(0)));
-            disk.commit(Durability::Synced)
+            anyhow::Ok(disk.commit(Durability::Synced)?)
         })?;
         let (epoch, accounts) = (snapshot.ledger.epoch().0, snapshot.ledger.account_count());
         print(&format!("{node} continues from epoch {epoch} with {accounts} accounts, in {}", state.display()))

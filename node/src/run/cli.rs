@@ -126,7 +126,7 @@ pub struct RunCommand {
     #[arg(long, value_name = "N")]
     disk_reserve_mib: Option<u32>,
     /// Use no wire version newer than N. During an upgrade, set it to that of the previous release, so that you can still
-    /// roll back [default: 12]
+    /// roll back [default: 13]
     #[arg(long, value_name = "N")]
     wire_version_max: Option<u16>,
     /// Directory with the network's proving keys. With it, a second process proves the network's state.

@@ -246,10 +246,10 @@ mod tests {
         };
         assert_eq!([0, 9400].map(with_book), [false, true]);
         assert!(load("SMT_LISTEN", "/ip4/0.0.0.0/tcp/0").is_ok());
-        assert_eq!(load("SMT_WIRE_VERSION_MAX", "12").unwrap().settings().wire_version_max, 12);
+        assert_eq!(load("SMT_WIRE_VERSION_MAX", "13").unwrap().settings().wire_version_max, 13);
         for (name, text, word) in [
-            ("SMT_WIRE_VERSION_MAX", "11", "oldest wire version is 12"),
-            ("SMT_WIRE_VERSION_MAX", "13", "newest is 12"),
+            ("SMT_WIRE_VERSION_MAX", "12", "oldest wire version is 13"),
+            ("SMT_WIRE_VERSION_MAX", "14", "newest is 13"),
             ("SMT_RPC_ADDR", "localhost", "rpc_addr"),
             ("SMT_ANNOUNCE", "/ip4/10.0.0.1/tcp/0", "1 to 65535"),
             ("SMT_ANNOUNCE", "/ip4/0.0.0.0/tcp/9400", "others can dial"),

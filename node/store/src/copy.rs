@@ -38,12 +38,12 @@ impl Store {
     ///
     /// # Errors
     /// As [`Store::open`], errors of `fill`, and [`StoreError::Io`] if a store exists.
-    pub fn create(
+    pub fn create<E: From<StoreError>>(
         dir: &Path,
         context: &StoreContext,
         identity: &[u8],
-        fill: impl FnOnce(Arc<Store>) -> Result<(), StoreError>,
-    ) -> Result<(), StoreError> {
+        fill: impl FnOnce(Arc<Store>) -> Result<(), E>,
+    ) -> Result<(), E> {
         let _lock = files::LockFile::acquire(dir)?;
         let (part, target) = (dir.join("store.part"), files::store_dir(dir));
         remove(&part)?;
@@ -53,7 +53,7 @@ impl Store {
         renameat_with(CWD, files::store_dir(&part), CWD, &target, RenameFlags::NOREPLACE)
             .map_err(|errno| StoreError::io("create", &target, errno.into()))?;
         files::sync_dir(dir)?;
-        remove(&part)
+        Ok(remove(&part)?)
     }
 
     /// A copy of this store. It shares the table files, so copying is immediate. `identity` as in [`Store::open`]. The

@@ -6,7 +6,7 @@ use crate::objects_guide::is_as;
 use crate::support::join::{Home, Network, Running, SEED};
 use crate::support::load::Load;
 use crate::support::net::{
-    Caller, Endpoint, LONG, Net, PROGRAM, Person, Rng, eventually, node, reserve_ports, seed, smt, turn,
+    Caller, Endpoint, LONG, LONG_MS, Net, PROGRAM, Person, Rng, eventually, node, reserve_ports, seed, smt, turn, wire,
 };
 use crate::support::prover::{Prover, Reader, wait_proven};
 use serde_json::json;
@@ -22,7 +22,7 @@ use smt_replica::seat::approvals::Name;
 use smt_replica::seat::{Approvals, Fingerprint, Request};
 use smt_types::address::Hrp;
 use smt_types::crypto::SecretKey;
-use smt_types::{Digest, ShardAddress};
+use smt_types::{Amount, Bounded, Digest, Payment, Seq, ShardAddress};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -264,6 +264,60 @@ fn a_lost_disk_is_replaced_under_load_and_the_shard_bears_the_next_failure() {
     site.run("late", "smt-node run --genesis genesis.bin --follow 0 --state $state --bootnode $bootnode");
     site.endpoint("late").wait_epoch(site.seats("new").epoch.0);
     site.pay("late", &near_payer, 3, &far_payer);
+    site.check_nobody_is_blamed();
+}
+
+/// Every seat of a shard goes to a node that has fetched its state, while the payee's shard is down. The backlog takes several messages.
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn a_backlog_of_credits_outlives_all_replicas_that_have_issued_it() {
+    const CREDITS: u64 = 25_000;
+    let _turn = turn();
+    let mut site = Site::development("3", "300");
+    let net = site.net.clone();
+    let (payer, payee) = (net.person(net.shards()[0], 0), net.person(net.shards()[2], 0));
+    site.pay("0-0", payer, 0, payee);
+    let down = ["2-0", "2-1", "2-2"];
+    down.iter().for_each(|machine| site.kill(machine));
+    let gateway = site.endpoint("0-0");
+    for seqs in Vec::from_iter(1..=CREDITS).chunks(1_000) {
+        let sign = |seq: &u64| {
+            let plain = Payment::new(net.network, payer.key.public(), Seq(*seq), payee.address, Amount(1));
+            wire(&Payment { memo: Bounded::truncated(vec![7; 64]), ..plain }.sign(&payer.key))
+        };
+        let payments: Vec<_> = seqs.iter().map(sign).collect();
+        eventually("a thousand payments", LONG, || {
+            let outcomes = gateway.submit_all(payments.clone(), WaitFor::Final, LONG_MS).unwrap();
+            outcomes.into_iter().try_for_each(|outcome| outcome.into_result().map(drop))
+        });
+    }
+    let paid_by = site.seats("0-0").epoch.0 + 2;
+    gateway.wait_epoch(paid_by + 10);
+
+    site.bootnode = site.machines["1-0"].peer.clone();
+    let mut committee = ["0-0", "0-1", "0-2"];
+    for (seat, new) in ["first", "second", "third"].into_iter().enumerate() {
+        let since = site.seats(committee[seat]).since;
+        site.kill(committee[seat]);
+        site.request(&format!("0/{seat}"), new);
+        site.run_own(new);
+        site.approve(&[committee[(seat + 1) % 3], committee[(seat + 2) % 3]], new);
+        eventually("the hand-over", LONG, || if site.seats(new).since > since { Ok(()) } else { Err("not yet") });
+        site.endpoint(new).wait_epoch(site.seats(new).since.0 + 3);
+        assert!(site.endpoint(new).info().unwrap().first_epoch.0 > paid_by, "{new} has executed the cuts itself");
+        committee[seat] = new;
+    }
+    let file = format!(
+        "smt-node snapshot export backlog --genesis genesis.bin --shard 0 --from {}",
+        site.machines["third"].peer
+    );
+    site.at("", &file);
+    assert!(site.metrics("third", "smt_outbox_credits")[0] >= CREDITS as f64);
+    assert!(fs::metadata(site.home.path("backlog")).unwrap().len() > CREDITS * 181);
+    site.at("", "smt-node snapshot import backlog --genesis genesis.bin --follow 0 --state imported");
+
+    down.iter().for_each(|machine| site.run_own(machine));
+    down.iter().for_each(|machine| site.endpoint(machine).expect_account(payee, BALANCE + 5 + CREDITS, 0));
     site.check_nobody_is_blamed();
 }
 

@@ -3,6 +3,7 @@
     scripts/test proofs [--circuits DIR] [--count N] [--no-snarkjs]
     scripts/test proofs --shards 9       a larger network (9 or 27 shards): every node must accept N proofs (default 2)
     scripts/test proofs --shards 81      the tree of proofs, made by three provers; see below
+    scripts/test proofs --relays         payments between random shards of 81, and a proof of relayed money in flight
 
 Starts `smt-node dev` with an empty state and checks that
 
@@ -24,11 +25,17 @@ own, and the script checks that
 3. every node accepts that proof, and the light client and snarkjs verify it, with the payment and the object's entry under it.
 
 That takes about twenty minutes on two idle cores, and 12 GB of memory.
+
+With --relays, the same network runs, and the script checks that
+
+1. payments between random shards arrive, and afterwards every replica is connected only to its partners;
+2. a global proof is made and verified for a cut in which a relay has passed money on that has not arrived.
 """
 
 import argparse
 import json
 import os
+import random
 import re
 import shutil
 import signal
@@ -219,6 +226,65 @@ def tree(options, folder):
         kill(*provers, network)
 
 
+def relays(options, folder):
+    """81 shards that pay each other at random."""
+    network, provers = Network(folder / "state", None, *shape(options)), []
+    try:
+        network.wait_for_whole_cut()
+        # Each request goes to the shard that answers it, because a forwarded one would make its node dial.
+        urls, others = ({at["shard"]: at["url"] for at in network.about["rpc"] if at["replica"] == index} for index in (0, 1))
+        # The faucet of each shard's first replica pays, and that of the second is paid.
+        payees = {shard: ask(url, "smt_nodeInfo")["faucet"]["address"] for shard, url in others.items()}
+
+        def pay(source, target, amount):
+            assert ask(urls[source], "smt_faucet", address=payees[target], amount=str(amount), wait="final", timeout_ms=60_000), source
+
+        def balance(shard):
+            return int(ask(urls[shard], "smt_getAccount", address=payees[shard])["balance"])
+
+        # Only these payments are large enough to show in a sum, and they reach their shard by way of 1.0.0.0.
+        marked, large = "1.2.2.2", 100_000
+        wanted, draw = {shard: balance(shard) for shard in payees if shard != marked}, random.Random(73)
+        pairs = [(source, draw.choice(sorted(wanted))) for source in sorted(urls)]
+        for source, target in pairs:
+            pay(source, target, amount := draw.randint(1, 100))
+            wanted[target] += amount
+        relayed = sum(source[0] != target[0] and source[1:] != target[1:] for source, target in pairs)
+        say(f"each shard has paid a random one; {relayed} of the {len(pairs)} payments take two hops")
+        assert relayed > len(pairs) / 2
+
+        def meanwhile(look):
+            """Also makes a large payment every few seconds, so that a relay has one in flight in every later cut."""
+            return lambda: time.sleep(4) or pay("0.0.0.0", marked, large) or look()
+
+        until("all payments have arrived", meanwhile(lambda: all(balance(shard) == amount for shard, amount in wanted.items())))
+        for endpoint in network.about["rpc"]:
+            connected = [peer for peer in ask(endpoint["url"], "smt_getPeers")["peers"] if peer["connected"]]
+            assert connected and all(is_partner(endpoint, peer) for peer in connected), (endpoint, connected)
+        say("all have arrived, and every replica is connected only to its partners")
+
+        # Provers that start at the beginning of a round choose the same one.
+        started_us = time.time() * 1e6
+        until("the next global cut", meanwhile(lambda: int(ask(network.rpc, "smt_getGlobalCut")["end_us"]) > started_us))
+        provers = [Prover(triangle, network.endpoint_in(triangle)["url"], options, folder) for triangle in "012"]
+        until("a global proof", meanwhile(lambda: proven_epochs(network.rpc) > 0), 3 * PATIENCE)
+        shown = network.verified(folder / "bundle", flags=["--max-gap", "any"])
+        newest = int(ask(network.rpc, "smt_getGlobalCut")["round"])
+        cuts = (ask(network.rpc, "smt_getGlobalCut", round=str(number)) for number in range(newest, newest - 60, -1))
+        cut = next(cut for cut in cuts if cut.get("root") == shown["global_root"])
+        inside = ask(urls[marked], "smt_getGlobalCut", round=cut["round"], triangle="1")
+        say(f"verified: a proof of {shown['bytes']} bytes, with {cut['in_flight']} in flight, of which {inside['in_flight']} in triangle 1")
+        assert int(inside["in_flight"]) >= large
+    finally:
+        kill(*provers, network)
+
+
+def is_partner(node, peer):
+    """Whether two replicas of 81 shards are in one committee, or have the same index in adjacent shards."""
+    ours, theirs = node["shard"], peer["shard"]
+    return ours == theirs or node["replica"] == peer["replica"] and (ours[0] == theirs[0] or ours[1:] == theirs[1:])
+
+
 def small(options, folder):
     """The default network."""
     network, bundle = Network(folder / "state", options.circuits, "--public-limits"), folder / "bundle"
@@ -269,17 +335,19 @@ def small(options, folder):
 
 def main():
     parser = argparse.ArgumentParser(prog="scripts/test proofs", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--relays", action="store_true", help="payments between random shards of 81")
     parser.add_argument("--circuits", type=Path, default=CIRCUITS)
     parser.add_argument("--count", type=int)
     parser.add_argument("--shards", type=int, choices=sorted(EPOCH_MS))
     parser.add_argument("--no-snarkjs", action="store_true")
     options = parser.parse_args()
+    options.shards = 81 if options.relays else options.shards
     launcher.exit_on_signals()
     if options.circuits == CIRCUITS:
         for name in ["step-3-3-2", "join"] if options.shards == 81 else ["step-3-3-2"]:
             subprocess.run([ROOT / "circuits/generate", "--instance", name], check=True)
     with tempfile.TemporaryDirectory(prefix="smt-proofs-", ignore_cleanup_errors=True) as folder:
-        {None: small, 81: tree}.get(options.shards, larger)(options, Path(folder))
+        (relays if options.relays else {None: small, 81: tree}.get(options.shards, larger))(options, Path(folder))
     say("all checks passed")
 
 

@@ -9,7 +9,7 @@ use smt_api::error::ErrorKind;
 use smt_base::output::{Exit, Failure, Reported, chain, one_line};
 use smt_client::journal::{Journal, JournalError, PlanError};
 use smt_client::network::ProofError;
-use smt_client::send::{SendError, Waits};
+use smt_client::send::{Progress, SendError, Waits};
 use smt_client::{Error, Refusal};
 use smt_types::Seq;
 use smt_types::proof::Fate;
@@ -168,6 +168,11 @@ impl IntoFailure for SendError {
             }
             SendError::Unfinished { seq, id, stage, waits, cause } => {
                 let more = match waits {
+                    None if *stage >= Some(Progress::Final) => {
+                        "the payment is paid, and cannot be lost. If it is for another shard, then \
+                        that shard or a relay on the way may be slow or down; repeat the command to go on waiting"
+                            .to_owned()
+                    }
                     None => "the payment is stored; repeat the command to continue".to_owned(),
                     Some(Waits::Missing(first)) => format!(
                         "the payment is stored, but waits for seq {first}, at which this wallet has signed nothing. \

@@ -132,7 +132,8 @@ pub fn fee() -> u64 {
     host::fee()
 }
 
-/// Pays an account or object of any shard, and the network's [`fee`]. The money arrives within one or two epochs. An amount of 0 does nothing.
+/// Pays an account or object of any shard, and the network's [`fee`]. An amount of 0 does nothing. The money arrives within one or two epochs,
+/// and up to six more in a network of over 27 shards.
 ///
 /// Ends the call with `insufficient_funds` unless the balance covers both, and with `bad_payment` if the memo has more than 64 bytes or the payee is
 /// this object. A payment to an object is a message like that of [`send`], which calls its `#[receiver]`.

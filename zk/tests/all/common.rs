@@ -194,15 +194,17 @@ impl Network {
         let (mut consumed, mut credits) = (Vec::new(), Vec::new());
         for source in sources {
             let source = &self.shards[*source];
-            let list = smt_consensus::archive::outbox(&source.rows, here, 0, 1 << 20);
-            let cursor = usize::try_from(self.shards[own].ledger.cursor(source.header.shard).count).unwrap();
+            let with =
+                |number| smt_consensus::archive::parcel(&source.rows, smt_consensus::Column::Outbox, here, number);
+            let first = with(self.shards[own].ledger.cursor(source.header.shard).count);
+            let parcels: Vec<_> = std::iter::successors(first, |parcel| with(parcel.after().count)).collect();
             consumed.push(SourceCount {
                 source: source.header.shard,
-                count: u64::try_from(list.len()).unwrap(),
+                count: source.ledger.outbox(here).count,
                 epoch: source.header.epoch,
                 chain: source.ledger.outbox(here).chain,
             });
-            credits.push((source.header.shard, list[cursor..].to_vec()));
+            credits.push((source.header.shard, parcels));
         }
         let shard = &mut self.shards[own];
         let last = shard.header.clone();

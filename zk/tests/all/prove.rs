@@ -156,8 +156,8 @@ fn three_steps_and_a_join_prove_81_shards() {
     let prover = open("step-3-3-2");
     let [left, middle, right] = [0, 1, 2].map(|index| prove(steps[index].statement(&keys).unwrap(), &prover));
 
-    // One triangle goes on, and the others keep their proofs.
-    network.cut(80, &[], &[5]);
+    // One triangle goes on, and the others keep their proofs. Its relay passes the money on, which is then in flight again.
+    network.cut(59, &[], &[5]);
     let next = smt_zk::Step { previous: Some(right), ..network.step_after(&steps[2]) };
     let children = [left, middle, prove(next.statement(&keys).unwrap(), &prover)];
     drop(prover);

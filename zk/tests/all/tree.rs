@@ -65,7 +65,8 @@ fn networks_of_every_shape_get_a_global_proof() {
         } else {
             // To the neighbour, to the other end, and on from there. Some of it stays in flight.
             network.cut(0, &[(1, 3), (last, 20)], &[]);
-            network.cut(last, &[(0, 1), (last - 1, 2)], &[0]);
+            // Among 81 shards, a relay is the first to get what is for the other end.
+            network.cut(if level == 4 { 54 } else { last }, &[(0, 1), (last - 1, 2)], &[0]);
             network.cut(1, &[(last, 9)], &[0]);
         }
         let top = join_all(&network, first_proofs(&network)).unwrap();

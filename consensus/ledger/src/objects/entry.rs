@@ -1,16 +1,13 @@
 //! Runs an entry of the log on the live state: its items in order, as far as the budget allows. Also replays past operations.
 
-use super::call::{Call, Called, Context, MAX_FUEL, Shard};
+use super::call::{Call, Called, Context, Shard};
 use super::lanes;
 use super::live::{Done, LiveObjects};
-use super::outbound::SEND_FUEL;
 use super::queue::Request;
 use super::state::{Bytes, FIRST_KEY_BYTE, States};
 use super::tab::{Tab, postage};
 use super::usage;
 use smt_consensus::budget::{Cost, ENTRY_BYTES, ENTRY_FUEL, Share, Used};
-use smt_consensus::links::MAX_SENT_BY_OBJECTS;
-use smt_consensus::order::log::UNCUT_MAX;
 use smt_consensus::ports::Ran;
 use smt_types::log::{Entry, Item, UPGRADE_STEP, ordinal, position_of};
 use smt_types::operation::Outcome;
@@ -18,8 +15,6 @@ use smt_types::registry::RETRY;
 use smt_types::{Address, Budgets, Domain, Operation, OperationId, hash};
 use std::collections::BTreeSet;
 use std::mem::take;
-
-const _: () = assert!(UNCUT_MAX * (ENTRY_FUEL + MAX_FUEL) / SEND_FUEL <= MAX_SENT_BY_OBJECTS as u64);
 
 /// A key that an operation has read or changed, with its values before and after.
 pub type Touched = (Vec<u8>, Option<Vec<u8>>, Option<Vec<u8>>);

@@ -65,7 +65,7 @@ impl Assembly {
             levels: header.levels.clone(),
             objects: (header.rules, states, head.opening.parts.log),
         };
-        let ledger = ShardLedger::from_parts(header.shard, accounts, parts)?;
+        let ledger = ShardLedger::from_parts(header.shard, accounts, parts, None)?;
         super::same("accounts", ledger.state_root(), header.state)?;
         Ok((head, ledger))
     }

@@ -1,82 +1,83 @@
-//! Credits on their way to another shard. A replica that takes over a state must be able to send them.
+//! Credits on their way to an adjacent shard. A replica that takes over a state must be able to send them, however many they are.
 
 use super::{Head, SnapshotError};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_consensus::adopt;
 use smt_consensus::ports::Write;
-use smt_types::codec::Bounded;
-use smt_types::credit::{Channel, Credit, CreditBundle};
+use smt_types::credit::{Descent, Stretch};
 use smt_types::header::CertifiedHeader;
 use smt_types::{Checker, ShardAddress, Succession};
+use std::ops::Range;
 
-/// Most credits to one shard that travel with a state. If more are on their way, it has been silent for long, and who comes anew
-/// leaves them to the others.
-const CREDITS_MAX: usize = 1 << 18;
-
-/// An outbox's end: what its destination has not consumed. The chain shows it: only true credits lead from any beginning to
-/// what the state commits to.
+/// What a replica has to know of one outbox, beside the state and the parcels themselves.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
-pub struct Unconsumed {
-    destination: ShardAddress,
-    /// As far as it has been consumed.
-    start: Channel,
-    credits: Bounded<Credit, CREDITS_MAX>,
-    /// The newest header that lists this outbox, if it is known: it may be the closing header of the committee before.
-    shown_by: Option<CertifiedHeader>,
+pub struct Outbox {
+    /// The shard that it goes to.
+    pub destination: ShardAddress,
+    /// How many of its credits that shard has consumed. Nothing proves this number.
+    pub consumed: u64,
+    /// The newest header up to the state's epoch that lists this outbox. There may be none if a later one lists it.
+    pub shown_by: Option<CertifiedHeader>,
 }
 
-impl Unconsumed {
-    /// None yet, behind `start`.
-    #[must_use]
-    pub fn new(destination: ShardAddress, start: Channel) -> Unconsumed {
-        Unconsumed { destination, start, credits: Bounded::default(), shown_by: None }
-    }
-
-    /// Number of the next credit that is wanted.
-    #[must_use]
-    pub fn next(&self) -> u64 {
-        self.start.count.saturating_add(u64::try_from(self.credits.len()).unwrap_or(u64::MAX))
-    }
-
-    /// Adds what a credit batch has of the outbox at `head`'s cut. `false` if it does not go on where the credits end, or there are too
-    /// many.
-    pub fn take(&mut self, head: &Head, batch: CreditBundle) -> bool {
-        let CreditBundle { header, first, credits, .. } = batch;
-        let until = self.sent(head).count;
-        let wanted = usize::try_from(until.saturating_sub(first)).unwrap_or(usize::MAX);
-        let mut all = std::mem::take(&mut self.credits).into_inner();
-        let goes_on = self.start.count.checked_add(u64::try_from(all.len()).unwrap_or(u64::MAX)) == Some(first);
-        all.extend(credits.iter().take(wanted).filter(|_| goes_on).cloned());
-        if header.header.epoch <= head.opening.certified.header.epoch {
-            self.shown_by = Some(header);
-        }
-        Bounded::new(all).map(|all| self.credits = all).is_ok() && goes_on && wanted > 0
-    }
-
-    fn sent(&self, head: &Head) -> Channel {
-        let links = &head.opening.links.0;
-        links.iter().find(|link| link.peer == self.destination).map(|link| link.sent).unwrap_or_default()
-    }
-
-    /// Checks that the credits lead to the outbox that `head` commits to, and the header.
+impl Outbox {
+    /// Checks that the state of `head` has this outbox, and that the header is certified and shows the same. Returns its backlog.
     ///
     /// # Errors
     /// [`SnapshotError`].
-    pub fn verify(&self, head: &Head, succession: &Succession, checker: &dyn Checker) -> Result<(), SnapshotError> {
-        let sent = self.sent(head);
-        let end = self.credits.iter().try_fold(self.start, |channel, credit| channel.extend(credit));
-        let mut is_right = end == Some(sent);
-        if let Some(header) = &self.shown_by {
-            super::verify_header(header, succession, checker)?;
-            let changed = header.changes.0.iter().find(|change| change.peer == self.destination);
-            is_right &= changed.is_some_and(|change| change.sent == sent);
+    pub fn verify(
+        &self,
+        head: &Head,
+        succession: &Succession,
+        checker: &dyn Checker,
+    ) -> Result<Backlog, SnapshotError> {
+        let Outbox { destination, consumed, ref shown_by } = *self;
+        let sent = head.opening.links.with(destination).ok_or(SnapshotError::Outbox(destination))?.sent;
+        if let Some(certified) = shown_by {
+            super::verify_header(certified, succession, checker)?;
+            let is_early = certified.header.epoch <= head.opening.certified.header.epoch;
+            if !is_early || certified.changes.with(destination).is_none_or(|change| change.sent != sent) {
+                return Err(SnapshotError::Outbox(destination));
+            }
         }
-        if is_right { Ok(()) } else { Err(SnapshotError::Outbox(self.destination)) }
+        Ok(Backlog { destination, consumed, descent: sent.into() })
     }
 
-    /// Its rows.
+    /// Its rows, without those of the parcels.
     #[must_use]
     pub fn writes(&self) -> Vec<Write> {
-        adopt::outbox(self.destination, self.start, &self.credits, self.shown_by.as_ref())
+        adopt::outbox(self.destination, self.consumed, self.shown_by.as_ref())
+    }
+}
+
+/// Verifies the parcels of an outbox that are not consumed, from the newest backwards. It keeps none of them.
+#[derive(Clone, Copy, Debug)]
+pub struct Backlog {
+    destination: ShardAddress,
+    consumed: u64,
+    descent: Descent,
+}
+
+impl Backlog {
+    /// The shard that the parcels go to.
+    #[must_use]
+    pub fn destination(&self) -> ShardAddress {
+        self.destination
+    }
+
+    /// The numbers of the credits that have not been verified yet. The range is empty at the end.
+    #[must_use]
+    pub fn missing(&self) -> Range<u64> {
+        self.consumed..self.descent.count
+    }
+
+    /// Verifies a stretch with the last of the missing credits.
+    ///
+    /// # Errors
+    /// [`SnapshotError::Outbox`] if it has anything else. Nothing has changed then.
+    pub fn take(&mut self, stretch: &Stretch) -> Result<(), SnapshotError> {
+        let mut descent = self.descent;
+        let taken = descent.take(stretch, self.consumed).filter(|taken| taken.len() == stretch.0.len());
+        taken.map(|_| self.descent = descent).ok_or(SnapshotError::Outbox(self.destination))
     }
 }

@@ -3,6 +3,7 @@
 
 use smt_ledger::ShardLedger;
 use smt_types::codec::Bounded;
+use smt_types::credit::{Channel, Credit, Parcel};
 use smt_types::crypto::SecretKey;
 use smt_types::report::SourceCount;
 use smt_types::signer::Keys;
@@ -120,4 +121,14 @@ pub fn value(shard: ShardAddress, epoch: u64, voids: &[Slot], consumed: &[(Shard
         log: Default::default(),
         announced: None,
     }
+}
+
+/// Credits as a source would send them if each came from a cut of its own, continuing the channel `before`.
+pub fn parcels(mut before: Channel, credits: &[Credit]) -> Vec<Parcel> {
+    let parcel = |credit: &Credit| {
+        let parcel = Parcel::new(before, vec![credit.clone()]).unwrap();
+        before = parcel.after();
+        parcel
+    };
+    credits.iter().map(parcel).collect()
 }

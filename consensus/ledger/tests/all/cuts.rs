@@ -1,6 +1,6 @@
 //! Single cuts: every error once, voids, forks, and the schedule that signed balances would fail.
 
-use crate::common::{Owner, ledger, owners, value};
+use crate::common::{Owner, ledger, owners, parcels, value};
 
 use smt_consensus::ports::{ApplyError, CutError, Known, Ledger, LiveAccount};
 use smt_ledger::{Account, ShardLedger};
@@ -30,6 +30,7 @@ fn refused(
     payments: &[&SignedPayment],
     credits: &[(ShardAddress, Vec<Credit>)],
 ) -> CutError {
+    let credits = &Vec::from_iter(credits.iter().map(|(source, list)| (*source, parcels(Channel::default(), list))));
     let (before, live, mut writes) = (ledger.writes(), format!("{:?}", ledger.ahead().collect::<Vec<_>>()), Vec::new());
     let payments = &known(payments);
     let error = ledger.check_cut(value, payments, credits).unwrap_err();
@@ -108,23 +109,36 @@ fn credits_not_named_in_the_value_do_not_count() {
     let all = owners(1, 2);
     let (a, far) = (&all[0][0], &all[2][0]);
     let mut own = ledger(HERE, &[(a.address, 50)]);
-    let given = vec![(THERE, vec![credit(far, a, 5), credit(far, a, 7)])];
+    let given = vec![(THERE, parcels(Channel::default(), &[credit(far, a, 5), credit(far, a, 7)]))];
     let mut writes = Vec::new();
-    let (none, after) = own.decide(&value(HERE, 1, &[], &[]), &[], &given, &mut writes).unwrap();
-    assert_eq!((none.credited.len(), after.supply), (0, Amount(50)));
-    let (one, after) = own.decide(&value(HERE, 2, &[], &[(THERE, 1, 4)]), &[], &given, &mut writes).unwrap();
-    assert_eq!((one.credited.len(), after.supply), (1, Amount(55)));
+    let (_, after) = own.decide(&value(HERE, 1, &[], &[]), &[], &given, &mut writes).unwrap();
+    assert_eq!(after.supply, Amount(50));
+    let (_, after) = own.decide(&value(HERE, 2, &[], &[(THERE, 1, 4)]), &[], &given, &mut writes).unwrap();
+    assert_eq!(after.supply, Amount(55));
     assert_eq!(own.levels().levels[0][1].epoch, 4);
     // The same value again: its count is no longer above the cursor, so its epoch says nothing either, even where the link
     // changes by a payment there.
     let paid = a.pay(0, far.address, 1);
     let replay = value(HERE, 3, &[], &[(THERE, 1, 9)]);
-    let (again, after) = own.decide(&replay, &known(&[&paid]), &given, &mut writes).unwrap();
-    assert_eq!((again.credited.len(), after.supply), (0, Amount(54)));
+    let (_, after) = own.decide(&replay, &known(&[&paid]), &given, &mut writes).unwrap();
+    assert_eq!(after.supply, Amount(54));
     assert_eq!(after.changes.0[0].received.count, 1);
     assert_eq!(own.levels().levels[0][1].epoch, 4);
-    assert_eq!(own.cursor(THERE), Channel::default().extend(&credit(far, a, 5)).unwrap());
+    assert_eq!(own.cursor(THERE), given[0].1[0].after());
     assert_eq!(own.account(&a.address).unwrap().balance, Amount(54));
+}
+
+#[test]
+fn a_cut_consumes_only_whole_parcels_that_continue_its_cursor() {
+    let all = owners(1, 2);
+    let (a, far) = (&all[0][0], &all[2][0]);
+    let (own, credits) = (ledger(HERE, &[(a.address, 50)]), [credit(far, a, 5), credit(far, a, 7)]);
+    let check = |count, parcels| own.check_cut(&value(HERE, 1, &[], &[(THERE, count, 1)]), &[], &[(THERE, parcels)]);
+    let foreign = Err(CutError::ForeignCredit { source_shard: THERE, number: 0 });
+    let both = smt_types::credit::Parcel::pack(Channel::default(), credits.clone()).unwrap();
+    assert_eq!(check(2, both.clone()), Ok(()));
+    assert_eq!(check(1, both), foreign);
+    assert_eq!(check(2, parcels(Channel::default(), &credits).split_off(1)), foreign);
 }
 
 /// Whatever the slices, the outcome is the same. Until the last one, the ledger shows the cut before.

@@ -1,7 +1,8 @@
 //! A whole network of ledgers under random schedules, against a ledger that counts signed balances naively.
 //!
 //! Three replicas a shard. Owners sign payments in their own order, replicas apply them in orders and subsets of their
-//! own, each cut is the union of two replicas' reports, credits are delivered late, in parts and again. After every cut the
+//! own, each cut is the union of two replicas' reports, credits are delivered late, in parts and again. Districts
+//! have three shards, so larger networks relay credits. After every cut the
 //! invariants are checked (numbers as in `docs/internals/protocol.md`): 2 confluence, 3 conservation with per-level sums,
 //! 4 cursor ≤ outbox, 6 exactly-once credit, 14 non-negative unions, and that the store gives the same state back.
 
@@ -9,15 +10,18 @@ use crate::common::{Owner, Random, genesis, owners, value};
 use crate::store::Store;
 
 use proptest::prelude::*;
-use smt_consensus::ports::{Known, Ledger};
+use smt_consensus::archive;
+use smt_consensus::ports::{Column, Known, Ledger, arrived};
+use smt_consensus::routes::Routes;
 use smt_ledger::ShardLedger;
 use smt_types::clock::SierpinskiClock;
-use smt_types::credit::Credit;
-use smt_types::{Address, Amount, Genesis, ShardAddress, SignedPayment, Slot};
+use smt_types::credit::Parcel;
+use smt_types::{Address, Amount, Genesis, PaymentId, ShardAddress, SignedPayment, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 
 const OWNERS: usize = 3;
 const FUNDS: u64 = 100;
+const ROUTES: Routes = Routes { district_levels: 1 };
 
 struct Shard {
     address: ShardAddress,
@@ -26,8 +30,9 @@ struct Shard {
     /// All payments of owners here, as certified, and what a cut holds of them.
     certified: BTreeMap<Slot, SignedPayment>,
     joined: BTreeSet<Slot>,
-    /// Credits consumed: source → numbers, in order.
-    credited: BTreeMap<ShardAddress, Vec<u64>>,
+    /// The payments from other shards that were credited here, and the last seq of each pair of payer and payee among them.
+    credited: BTreeSet<PaymentId>,
+    last_seqs: BTreeMap<(Address, Address), u64>,
     naive: BTreeMap<Address, i128>,
 }
 
@@ -35,6 +40,7 @@ struct Shard {
 struct Stats {
     joined: usize,
     credited: usize,
+    relayed: usize,
     replayed: usize,
     refused: usize,
     new_accounts: usize,
@@ -58,7 +64,8 @@ impl Network {
         let accounts: Vec<_> = funded.map(|owner| (owner.address, Amount(FUNDS))).collect();
         let genesis = genesis_of(level, &accounts);
         let shards = ShardAddress::all(level).map(|address| {
-            let (ledger, snapshot) = ShardLedger::genesis(&genesis, address).unwrap();
+            let (mut ledger, snapshot) = ShardLedger::genesis(&genesis, address).unwrap();
+            ledger.follow(ROUTES);
             assert_eq!(snapshot.state, ledger.state_root());
             let mut store = Store::default();
             store.write(ledger.writes());
@@ -68,7 +75,8 @@ impl Network {
                 stores: vec![store; 3],
                 certified: BTreeMap::new(),
                 joined: BTreeSet::new(),
-                credited: BTreeMap::new(),
+                credited: BTreeSet::new(),
+                last_seqs: BTreeMap::new(),
                 naive: genesis.accounts_of(address).map(|(a, balance)| (a, i128::from(balance.0))).collect(),
             }
         });
@@ -125,8 +133,9 @@ impl Network {
     }
 
     /// Credits of `source` to `own` that its newest cut has numbered, read from its store.
-    fn outbox(&self, source: &Shard, own: ShardAddress) -> Vec<Credit> {
-        smt_consensus::archive::outbox(&source.stores[0], own, 0, 1 << 20)
+    fn outbox(&self, source: &Shard, own: ShardAddress) -> Vec<Parcel> {
+        let with = |number| archive::parcel(&source.stores[0], Column::Outbox, own, number);
+        std::iter::successors(with(0), |parcel| with(parcel.after().count)).collect()
     }
 
     fn cut(&mut self) {
@@ -137,17 +146,16 @@ impl Network {
         let reports = self.shards[shard_index].replicas.iter().enumerate().filter(|(i, _)| *i != left_out);
         let union: BTreeSet<Slot> = reports.flat_map(|(_, replica)| replica.ahead().map(|(slot, _)| slot)).collect();
 
-        let (mut consumed, mut credits) = (Vec::new(), Vec::new());
+        let (mut consumed, mut credits, mut taken) = (Vec::new(), Vec::new(), Vec::new());
         for source in 0..self.shards.len() {
-            if source == shard_index || self.random.below(3) == 0 {
+            if !ROUTES.are_adjacent(self.shards[source].address, own) || self.random.below(3) == 0 {
                 continue;
             }
             let list = self.outbox(&self.shards[source], own);
-            let cursor =
-                usize::try_from(self.shards[shard_index].replicas[0].cursor(self.shards[source].address).count)
-                    .unwrap();
+            let count = self.shards[shard_index].replicas[0].cursor(self.shards[source].address).count;
+            let cursor = list.partition_point(|parcel| parcel.after().count <= count);
             let replay = cursor > 0 && self.random.below(4) == 0;
-            let (count, given) = if replay {
+            let (end, given) = if replay {
                 // Credits consumed before, named and delivered again.
                 self.stats.replayed += 1;
                 (cursor, list[..cursor].to_vec())
@@ -156,7 +164,12 @@ impl Network {
                 (cursor + self.random.below(list.len() - cursor + 1), list[cursor..].to_vec())
             };
             let epoch = self.shards[source].replicas[0].epoch().0;
-            consumed.push((self.shards[source].address, u64::try_from(count).unwrap(), epoch));
+            consumed.push((
+                self.shards[source].address,
+                list[..end].last().map_or(0, |last| last.after().count),
+                epoch,
+            ));
+            taken.push((self.shards[source].address, list[cursor..end].to_vec()));
             credits.push((self.shards[source].address, given));
         }
         let epoch = self.shards[shard_index].replicas[0].epoch().0 + 1;
@@ -209,16 +222,20 @@ impl Network {
                 *shard.naive.entry(payment.payee).or_default() += i128::from(payment.amount.0);
             }
         }
-        for (source, number, credit) in &arrivals.credited {
-            shard.credited.entry(*source).or_default().push(*number);
+        for (_, _, credit) in arrived(own, &taken) {
+            assert!(shard.credited.insert(credit.payment), "6: exactly once");
+            assert!(
+                shard.last_seqs.insert((credit.payer, credit.payee), credit.seq.0) < Some(credit.seq.0),
+                "in order"
+            );
             self.stats.new_accounts += usize::from(!shard.naive.contains_key(&credit.payee));
             *shard.naive.entry(credit.payee).or_default() += i128::from(credit.amount.0);
+            self.stats.credited += 1;
         }
-        for numbers in shard.credited.values() {
-            assert!(numbers.iter().copied().eq(0..u64::try_from(numbers.len()).unwrap()), "6: exactly once, in order");
-        }
+        let all = taken.iter().flat_map(|(_, parcels)| parcels).flat_map(Parcel::credits);
+        self.stats.relayed += all.filter(|credit| !own.contains(&credit.payee)).count();
         self.stats.joined += union.len();
-        self.stats.credited += arrivals.credited.len();
+        assert_eq!(shard.replicas[0].account_count(), shard.naive.len(), "a relay opens no account");
         self.check(shard_index);
     }
 
@@ -265,12 +282,17 @@ impl Network {
             let ledger = &shard.replicas[0];
             total += u128::from(ledger.supply().0);
             let mut levels = SierpinskiClock::new(self.level);
-            for slot in &shard.joined {
-                let payment = &shard.certified[slot].payment;
-                let home = payment.payee.shard(self.level);
-                if home != shard.address {
-                    levels.send(&shard.address, &home, u128::from(payment.amount.0)).unwrap();
-                }
+            // It has sent its own payments and all that it has consumed for others, each towards its payee.
+            let own =
+                shard.joined.iter().map(|slot| &shard.certified[slot].payment).map(|paid| (paid.payee, paid.amount));
+            let consumed = self.shards.iter().flat_map(|peer| {
+                let cursor = ledger.cursor(peer.address).count;
+                self.outbox(peer, shard.address).into_iter().filter(move |parcel| parcel.after().count <= cursor)
+            });
+            let consumed =
+                consumed.flat_map(|parcel| parcel.credits().to_vec()).map(|credit| (credit.payee, credit.amount));
+            for (payee, amount) in own.chain(consumed).filter(|(payee, _)| !shard.address.contains(payee)) {
+                levels.send(&shard.address, &payee.shard(self.level), u128::from(amount.0)).unwrap();
             }
             for peer in self.shards.iter().filter(|peer| peer.address != shard.address) {
                 let (sent, received) = (ledger.outbox(peer.address), peer.replicas[0].cursor(shard.address));
@@ -318,7 +340,7 @@ proptest! {
 #[test]
 fn three_shards_in_a_long_run_do_all_there_is() {
     let stats = run(1, 20_261_120, 1_200);
-    let Stats { joined, credited, replayed, refused, new_accounts } = stats;
+    let Stats { joined, credited, replayed, refused, new_accounts, .. } = stats;
     for (what, count) in [("joined", joined), ("credited", credited), ("replayed", replayed), ("refused", refused)] {
         assert!(count > 20, "{what}: {count}");
     }
@@ -337,4 +359,24 @@ fn nine_shards_sum_up_by_level() {
 fn one_shard_alone_has_no_levels() {
     let stats = run(0, 5, 300);
     assert!(stats.joined > 10 && stats.credited == 0);
+}
+
+#[test]
+fn relays_pass_on_every_credit_once_and_in_order() {
+    let mut network = Network::new(2, 73);
+    (0..600).for_each(|_| network.step());
+    let crossing = |network: &Network| {
+        let leaves = |shard: &Shard| {
+            shard.joined.iter().filter(|slot| !shard.address.contains(&shard.certified[slot].payment.payee)).count()
+        };
+        network.shards.iter().map(leaves).sum::<usize>()
+    };
+    for cuts in 0.. {
+        if network.stats.credited == crossing(&network) {
+            break;
+        }
+        assert!(cuts < 3_000, "{} of {} credits have arrived", network.stats.credited, crossing(&network));
+        network.cut();
+    }
+    assert!(network.stats.relayed > 10, "{}", network.stats.relayed);
 }

@@ -1,10 +1,10 @@
 //! What a cut does with messages for objects when too many wait.
 
-use crate::common::{NETWORK, owners, value};
+use crate::common::{NETWORK, owners, parcels, value};
 use crate::store::Store;
 use smt_consensus::Ledger;
 use smt_ledger::ShardLedger;
-use smt_types::credit::{Content, Credit};
+use smt_types::credit::{Content, Credit, Parcel};
 use smt_types::{Address, Amount, Bounded, Domain, Genesis, PaymentId, Seq, ShardAddress, hash};
 
 /// Addresses of objects in a shard.
@@ -43,7 +43,8 @@ fn a_full_shard_refuses_the_busiest_receiver_first_and_free_messages_before_paym
     let signed = owner.pay(0, other, 32);
 
     for (epoch, count, credits, payments) in [(1, 3, &first[..], vec![]), (2, 6, &second[..], vec![(&signed).into()])] {
-        let (value, credits) = (value(here, epoch, &[], &[(there, count, epoch)]), [(there, credits.to_vec())]);
+        let (value, credits) =
+            (value(here, epoch, &[], &[(there, count, epoch)]), [(there, parcels(ledger.cursor(there), credits))]);
         let mut writes = Vec::new();
         ledger.check_cut(&value, &payments, &credits).unwrap();
         let (arrivals, _) = ledger.decide(&value, &payments, &credits, &mut writes).unwrap();
@@ -52,9 +53,8 @@ fn a_full_shard_refuses_the_busiest_receiver_first_and_free_messages_before_paym
     }
     let returns = [&first[0], &second[0], &second[1]]
         .map(|credit| credit.refused("shard_busy", "too many messages wait for this object and its shard"));
-    let outbox =
-        returns.iter().try_fold(Default::default(), |outbox, back| smt_types::credit::Channel::extend(&outbox, back));
-    assert_eq!(Some(ledger.outbox(there)), outbox);
+    let after_first = parcels(Default::default(), &returns[..1])[0].after();
+    assert_eq!(ledger.outbox(there), Parcel::new(after_first, returns[1..].to_vec()).unwrap().after());
     assert_eq!(ledger.live_objects().arrivals(), 2 + 1);
     let balances =
         [owner.address, object, other].map(|address| ledger.cut_account(&address).map(|account| account.balance.0));

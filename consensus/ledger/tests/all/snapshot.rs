@@ -6,11 +6,11 @@ use crate::store::Store;
 use smt_consensus::ports::{Column, Known, Ledger, Write};
 use smt_ledger::objects::trie_key;
 use smt_ledger::snapshot::{
-    Assembly, Coverage, Head, MAX_CHUNK_BYTES, Opening, SnapshotError, StateChunk, Tree, Unconsumed,
+    Assembly, Coverage, Head, MAX_CHUNK_BYTES, Opening, Outbox, SnapshotError, StateChunk, Tree,
 };
 use smt_ledger::{GenesisState, ShardLedger};
 use smt_trie::KeyPath;
-use smt_types::credit::{Channel, CreditBundle};
+use smt_types::credit::{Parcel, Stretch};
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate};
 use smt_types::header::CertifiedHeader;
 use smt_types::{
@@ -344,36 +344,26 @@ fn credits_on_their_way_come_along_and_false_ones_do_not() {
         ledger.decide(&value(HERE, epoch, &[], &[]), &[Known::from(&payment)], &[], &mut writes).unwrap();
         store.write(writes);
     }
-    let credits = smt_consensus::archive::outbox(&store, THERE, 0, 9);
-    assert_eq!(credits.len(), 2);
-    let batch = |first: u64, credits: &[smt_types::credit::Credit]| CreditBundle {
-        header: world.certified.clone(),
-        destination: THERE,
-        first,
-        credits: Bounded::new(credits.to_vec()).unwrap(),
-    };
-    let behind_first = Channel::default().extend(&credits[0]).unwrap();
-    for (start, from) in [(Channel::default(), 0), (behind_first, 1)] {
-        let mut whole = Unconsumed::new(THERE, start);
-        assert!(!whole.take(&head, batch(7, &credits)), "a gap");
-        let mut whole = Unconsumed::new(THERE, start);
-        for (number, credit) in credits.iter().enumerate().skip(from) {
-            assert!(whole.take(&head, batch(u64::try_from(number).unwrap(), std::slice::from_ref(credit))));
-        }
-        whole.verify(&head, &world.succession(), &RealChecker).unwrap();
-        // The credits, where they begin, their header, and that it was the last to change this outbox.
-        assert_eq!(whole.writes().len(), 4);
+    let parcels =
+        smt_consensus::archive::stretch(&store, smt_consensus::Column::Outbox, THERE, 0, 2).unwrap().0.to_vec();
+    assert_eq!(parcels.len(), 2);
+    let stretch = |parcels: &[Parcel]| Stretch(Bounded::truncated(parcels.to_vec()));
+    let outbox = |destination, consumed| Outbox { destination, consumed, shown_by: Some(world.certified.clone()) };
+    let verify = |outbox: Outbox| outbox.verify(&head, &world.succession(), &RealChecker);
+    for consumed in [0, 1] {
+        let mut backlog = verify(outbox(THERE, consumed)).unwrap();
+        assert_eq!(backlog.missing(), consumed..2);
+        backlog.take(&stretch(&parcels[usize::from(consumed > 0)..])).unwrap();
+        assert!(backlog.missing().is_empty());
     }
-    let refused = |start, credits: &[smt_types::credit::Credit]| {
-        let mut part = Unconsumed::new(THERE, start);
-        part.take(&head, batch(start.count, credits));
-        part.verify(&head, &world.succession(), &RealChecker).unwrap_err()
-    };
-    let mut richer = credits.clone();
-    richer[1].amount.0 += 1;
-    for error in
-        [refused(Channel::default(), &credits[..1]), refused(Channel::default(), &richer), refused(behind_first, &[])]
-    {
-        assert!(matches!(error, SnapshotError::Outbox(THERE)), "{error}");
+    let mut richer = parcels[1].credits().to_vec();
+    richer[0].amount.0 += 1;
+    let richer = [parcels[0].clone(), Parcel::new(parcels[0].after(), richer).unwrap()];
+    let with_more = [parcels.clone(), richer.to_vec()].concat();
+    let mut backlog = verify(outbox(THERE, 0)).unwrap();
+    for wrong in [&parcels[..1], &parcels[1..], &richer, &with_more, &[]] {
+        assert!(matches!(backlog.take(&stretch(wrong)), Err(SnapshotError::Outbox(THERE))));
+        assert_eq!(backlog.missing(), 0..2);
     }
+    assert!(matches!(verify(outbox(HERE, 0)), Err(SnapshotError::Outbox(HERE))));
 }

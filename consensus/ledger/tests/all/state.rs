@@ -194,20 +194,3 @@ fn opening_reads_page_by_page() {
     assert_eq!(reopened.account_count(), 9_000);
     assert_eq!(reopened.state_root(), ledger.state_root());
 }
-
-/// A fetched state brings rows that begin elsewhere than those which the store has.
-#[test]
-fn an_outbox_is_read_from_any_number_through_overlapping_rows_up_to_a_gap() {
-    use smt_consensus::archive::{outbox, put_outbox};
-    let credit = |number| smt_types::credit::Credit::of_fees(Address::default(), smt_types::Epoch(number), Amount(1));
-    let (credits, peer, mut store) = (Vec::from_iter((0..300).map(credit)), ShardAddress::ROOT, Store::default());
-    for numbers in [5..6, 6..7, 7..100, 50..200, 210..300] {
-        let numbered: Vec<_> = (0..).zip(&credits).filter(|(number, _)| numbers.contains(number)).collect();
-        store.write(put_outbox(peer, &numbered).collect());
-    }
-    for (first, limit) in (0..310usize).flat_map(|first| [0, 1, 33, 1_000].map(|limit| (first, limit))) {
-        let end = [5..200, 210..300].into_iter().find(|stored| stored.contains(&first)).map_or(0, |stored| stored.end);
-        let wanted = credits.get(first..end.min(first + limit)).unwrap_or_default();
-        assert_eq!(outbox(&store, peer, first as u64, limit), wanted, "{limit} from {first}");
-    }
-}

@@ -6,7 +6,6 @@ use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Event, Ignored};
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
-use crate::topology;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::cut::{PhaseCertificate, ViewChange};
 use smt_types::header::CertifiedHeader;
@@ -172,7 +171,7 @@ impl Parts {
             if epoch > self.epoch.decided && seat.is_some_and(|keys| keys.ed25519 != cx.id.signer.key()) {
                 cx.step_back(replaced_with(epoch));
             }
-        } else if cx.id.network.level > topology::DISTRICT_LEVELS && !from.is_follower() {
+        } else if cx.id.network.level > cx.id.network.routes.district_levels && !from.is_follower() {
             // Not all shards are adjacent to its own. One that was fetched, in a follower's name, is no news to others.
             spread(cx, &hand_over);
         } else if from.shard != me.shard {
@@ -243,7 +242,7 @@ fn spread(cx: &mut Cx<'_>, hand_over: &HandOver) {
     if id.node.is_follower() {
         return;
     }
-    for committee in topology::adjacent(id.node.shard).filter_map(|shard| id.network.committee(shard)) {
+    for committee in id.network.routes.adjacent(id.node.shard).filter_map(|shard| id.network.committee(shard)) {
         cx.send(id.counterpart(committee), message.clone());
     }
     cx.broadcast(message);

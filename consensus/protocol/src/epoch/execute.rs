@@ -101,12 +101,13 @@ impl Parts {
         // The log comes first: every payment's message leads here while the cut waits for the executor, and the rest costs much more.
         let waiting = waiting.filter(|decision| order.cover(cx, &decision.value) && is_here(&decision.value));
         let Some(Decision { value, .. }) = waiting else { return };
-        let (Some(named), Some(credits)) = (Named::of(certify, value), links.credits_of(cx, value)) else { return };
+        let (Some(named), Some(credits)) = (Named::of(certify, value), links.credits_of(value)) else { return };
         match cx.ledger.begin_cut(value, &named.payments, &credits, cx.id.params.cut_slice) {
-            Ok(Arrivals { joined, credited, paid, fees }) => {
+            Ok(Arrivals { joined, paid, fees }) => {
                 let mut payments = Vec::with_capacity(joined.len());
                 payments.extend(joined.iter().filter_map(|joined| named.joined(joined)));
-                epoch.executing = Some(Owed::new(value.epoch, named.batches, payments, credited, paid, fees));
+                epoch.executing =
+                    Some(Owed::new(cx.me().shard, value.epoch, named.batches, payments, credits, paid, fees));
                 match epoch.announced {
                     Some(Reconfiguration::Rules(rules)) => cx.ledger.change_rules(rules),
                     Some(Reconfiguration::Budgets(budgets)) => cx.ledger.change_budgets(budgets),
@@ -170,7 +171,7 @@ impl Parts {
         joined.extend(owed.positions());
         certify.close_slots(cx, &owed);
         certify.unlock(cx, value, &snapshot.displaced);
-        for (_, _, credit) in owed.credits() {
+        for credit in owed.credits() {
             let (id, epoch) = (credit.payment, value.epoch);
             cx.event(Event::Credited { id, payee: credit.payee, amount: credit.amount, epoch });
             certify.look_at(credit.payee);

@@ -16,7 +16,7 @@ use smt_types::batch::BatchPath;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::evidence::{Evidence, Omission};
 use smt_types::message::{Message, NodeId};
-use smt_types::report::{CONTESTED_BYTES, Report, SOURCE_BYTES};
+use smt_types::report::{CONTESTED_BYTES, Report};
 use smt_types::{Bounded, Canonical as _, Digest, Signature, SignedPayment};
 
 /// Early cuts that suspicions may bring about in a row: enough to get past several dead sequencers.
@@ -94,13 +94,11 @@ impl Parts {
             approvals: Bounded::truncated(epoch.approvals(cx)),
             signature: Signature([0; 64]),
         };
-        // Contested slots may take half of the room that is left, and sources the rest. A closing cut decides no contested slot.
+        report.sources = Bounded::truncated(links.offer(cx, epoch.header.supply, |_, held| held.last()));
+        // Contested slots may take half of the room that is left. A closing cut decides none of them.
         let room = Report::bytes_max(committee.quorum()).saturating_sub(report.to_bytes().len());
         let slots = if epoch.replaced().is_some() { 0 } else { room / 2 / CONTESTED_BYTES };
         report.contested = Bounded::truncated(certify.contested_slots(cx, slots));
-        let room = room.saturating_sub(report.contested.len().saturating_mul(CONTESTED_BYTES));
-        report.sources =
-            Bounded::truncated(links.offer(cx, epoch.header.supply, room / SOURCE_BYTES, |_, held| held.last()));
         let headers = report.sources.iter().filter_map(|point| links.stamp(cx, point));
         Stamp { lamport: report.lamport, dense: report.dense } = headers.fold(Stamp::new(lamport, dense), Stamp::join);
         report.signature = cx.id.signer.sign(&report.digest());

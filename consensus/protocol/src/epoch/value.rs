@@ -15,7 +15,7 @@ use crate::order::log::{Log, LogReport};
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
 use smt_types::cut::Proposal;
-use smt_types::report::{BatchBits, MAX_PROPOSED_BYTES, Report, SOURCE_BYTES, SourceCount};
+use smt_types::report::{BatchBits, MAX_PROPOSED_BYTES, Report, SourceCount};
 use smt_types::{Bounded, CutValue, LogHead, LogPoint, ReplicaIndex, Slot, View};
 use std::collections::BTreeMap;
 
@@ -73,7 +73,7 @@ impl Held<'_> {
 /// Whether the ledger can execute a value.
 pub(super) fn check(cx: &Cx<'_>, certify: &Certify, links: &Links, value: &CutValue) -> Result<(), CutError> {
     let Named { payments, .. } = Named::of(certify, value).unwrap_or_default();
-    let credits = links.credits_of(cx, value).unwrap_or_default();
+    let credits = links.credits_of(value).unwrap_or_default();
     cx.ledger.check_cut(value, &payments, &credits)
 }
 
@@ -105,7 +105,7 @@ impl EpochState {
             }
             named.filter(|point| held.has(point) && is_attested(cx.id, reports, point)).map(|point| point.count).max()
         };
-        links.offer(cx, self.header.supply, Report::bytes_max(cx.id.committee.quorum()) / SOURCE_BYTES, choose)
+        links.offer(cx, self.header.supply, choose)
     }
 
     /// The value that is the union of `reports`, without credits, and with the largest clocks among them instead of its own stamps.

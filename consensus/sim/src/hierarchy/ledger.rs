@@ -216,6 +216,7 @@ fn network(level: u8) -> Arc<Network> {
     Arc::new(Network {
         id,
         level,
+        routes: smt_consensus::routes::Routes::STANDARD,
         committees,
         supply,
         limits: smt_types::Limits::DEVELOPMENT,

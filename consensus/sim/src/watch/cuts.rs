@@ -163,6 +163,7 @@ impl Watch {
             header.supply.0,
             header.epoch
         );
+        self.lists_channels(node, header.epoch, &stored.changes)?;
         self.succeeds(&before.clone(), header)?;
         self.finals_of(node.shard, header.epoch)?;
         if let Some(headers) = self.cuts.headers.get_mut(&node.shard) {

@@ -1,4 +1,4 @@
-//! A second, plain ledger that follows the agreed cuts: invariants 1, 3, 6 and 14.
+//! A second, plain ledger that follows the agreed cuts: invariants 1, 3, 6, 14 and 35.
 //!
 //! It knows payments by what their owners signed and batches by what left their gateways, and computes with signed
 //! numbers, so that negative balances show.
@@ -7,13 +7,14 @@ use crate::hold;
 use crate::shape::Shape;
 use crate::watch::gas::COVERED;
 use crate::watch::objects::Objects;
+use crate::watch::routes::{self, PlainRoutes};
 use crate::watch::{Broken, Check, KnownBatch, Watch};
 use smt_ledger::objects::registry_of;
 use smt_types::credit::Credit;
 use smt_types::message::NodeId;
 use smt_types::report::{BatchBits, Report, SourceCount};
 use smt_types::{Address, CutValue, Digest, Epoch, PaymentId, Seq, ShardAddress, Slot};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// One account.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -42,6 +43,7 @@ pub(super) type Outgoing = (PaymentId, Address, u64);
 #[derive(Clone, Debug, Default)]
 pub struct Model {
     level: u8,
+    pub(super) routes: PlainRoutes,
     /// The fee of a payment, and who collects it in each shard.
     fee: i128,
     fee_accounts: Vec<Address>,
@@ -50,6 +52,12 @@ pub struct Model {
     accounts: BTreeMap<Address, Account>,
     /// Credits by (source, destination), in number order.
     pub(super) outboxes: BTreeMap<(ShardAddress, ShardAddress), Vec<Outgoing>>,
+    /// The shard in which each credit under way has begun, unless the rogue has forged it.
+    starts: BTreeMap<PaymentId, ShardAddress>,
+    /// Those credits by the shards of payer and payee, oldest first.
+    flows: BTreeMap<(ShardAddress, ShardAddress), VecDeque<PaymentId>>,
+    /// How often a shard has passed a credit on.
+    pub relayed: u64,
     /// Per shard and epoch.
     pub(super) totals: BTreeMap<ShardAddress, Vec<Totals>>,
     /// Cut of each payment.
@@ -76,6 +84,7 @@ impl Model {
         let accounts = shape.genesis.accounts.iter().map(start).collect();
         Model {
             level: shape.level,
+            routes: PlainRoutes::of(shape),
             fee: shape.genesis.limits.fee().0.into(),
             fee_accounts: shape.genesis.fee_accounts.to_vec(),
             accounts,
@@ -141,7 +150,7 @@ impl Model {
     }
 
     /// Moves money to a payee of the same shard, or into an outbox.
-    fn pay(&mut self, payer: Address, credit @ (_, payee, paid): Outgoing, totals: &mut Totals) {
+    fn pay(&mut self, payer: Address, credit @ (id, payee, paid): Outgoing, totals: &mut Totals) {
         let (shard, home, amount) = (payer.shard(self.level), payee.shard(self.level), i128::from(paid));
         self.accounts.entry(payer).or_default().balance -= amount;
         self.objects.paid(payer, credit);
@@ -150,10 +159,38 @@ impl Model {
             self.objects.credited(credit);
         } else {
             totals.supply -= amount;
-            let sent = totals.sent.entry(home).or_default();
-            *sent = (sent.0 + 1, sent.1 + u128::from(paid));
-            self.outboxes.entry((shard, home)).or_default().push(credit);
+            self.starts.insert(id, shard);
+            self.flows.entry((shard, home)).or_default().push_back(id);
+            self.issue(shard, credit, totals);
         }
+    }
+
+    /// Appends a credit to the outbox for the next shard on its route.
+    fn issue(&mut self, shard: ShardAddress, credit @ (_, payee, paid): Outgoing, totals: &mut Totals) {
+        let next = self.routes.route(shard, payee.shard(self.level))[1];
+        let sent = totals.sent.entry(next).or_default();
+        *sent = (sent.0 + 1, sent.1 + u128::from(paid));
+        self.outboxes.entry((shard, next)).or_default().push(credit);
+    }
+
+    /// A cut consumes a credit. It credits the payee, or passes the credit on.
+    fn receive(&mut self, value: &CutValue, credit @ (id, payee, amount): Outgoing, totals: &mut Totals) -> Check {
+        let (shard, epoch) = (value.shard, value.epoch);
+        if !shard.contains(&payee) {
+            self.relayed += 1;
+            self.issue(shard, credit, totals);
+            return Ok(());
+        }
+        totals.supply += i128::from(amount);
+        self.accounts.entry(payee).or_default().balance += i128::from(amount);
+        self.objects.credited(credit);
+        let before = self.credited.insert(id, (shard, epoch));
+        hold!("6 exactly-once credit", before.is_none(), "{id} is credited at {epoch} and before at {before:?}");
+        if let Some(start) = self.starts.remove(&id) {
+            let oldest = self.flows.entry((start, shard)).or_default().pop_front();
+            hold!(routes::NAME, oldest == Some(id), "{id} overtakes {oldest:?} on the way from {start} to {shard}");
+        }
+        Ok(())
     }
 
     /// Executes the next cut of a shard.
@@ -202,17 +239,10 @@ impl Model {
                 outbox.len()
             );
             let mut sum = done.1;
-            for (id, payee, amount) in &outbox[done.0 as usize..source.count as usize] {
-                sum += u128::from(*amount);
-                totals.supply += i128::from(*amount);
-                self.accounts.entry(*payee).or_default().balance += i128::from(*amount);
-                self.objects.credited((*id, *payee, *amount));
-                let before = self.credited.insert(*id, (shard, epoch));
-                hold!(
-                    "6 exactly-once credit",
-                    before.is_none(),
-                    "{id} is credited at {epoch} and before at {before:?}"
-                );
+            let consumed = outbox[done.0 as usize..source.count as usize].to_vec();
+            for credit @ (_, _, amount) in consumed {
+                sum += u128::from(amount);
+                self.receive(value, credit, &mut totals)?;
             }
             totals.received.insert(source.source, (source.count, sum));
         }

@@ -82,6 +82,7 @@ impl Watch {
         }
         for write in writes {
             self.after_closing(node, write, store)?;
+            self.indexes_its_own(node, write)?;
             let Some(value) = &write.value else { continue };
             let suspects = |committee: Digest| self.ordered.suspecting.get(&(node, committee)).copied();
             match write.column {

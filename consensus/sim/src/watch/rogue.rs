@@ -1,10 +1,10 @@
-//! Invariant 30: whatever another shard signs, a cut consumes only credits that it has signed, and keeps its supply within that of genesis.
+//! Invariant 30: whatever another shard signs, a cut consumes only credits that it has signed and that are on their route, and keeps its supply within that of genesis.
 
 use crate::hold;
 use crate::store::Store;
 use crate::watch::{Check, Watch};
 use smt_consensus::archive;
-use smt_types::credit::CreditBundle;
+use smt_types::credit::{CreditBundle, Parcel};
 use smt_types::message::NodeId;
 use smt_types::{CutValue, ShardAddress};
 
@@ -13,7 +13,8 @@ const NAME: &str = "30 another shard breaks nothing here";
 impl Watch {
     /// The rogue shard has signed a header over these credits.
     pub fn forges(&mut self, bundle: &CreditBundle) {
-        self.forged.extend(bundle.credits.iter().map(|credit| (credit.payment, credit.clone())));
+        self.forged
+            .extend(bundle.parcels.0.iter().flat_map(Parcel::credits).map(|credit| (credit.payment, credit.clone())));
     }
 
     /// The plain ledger takes the rogue's credits from the first replica that executes a cut. The headers show whether the others agree.
@@ -24,6 +25,9 @@ impl Watch {
             let signed = archive::credit(store, named.source, number)
                 .filter(|credit| self.forged.get(&credit.payment) == Some(credit))
                 .ok_or_else(|| (NAME, format!("{node} consumes credit {number}, which the source has not signed")))?;
+            let [start, home] = [signed.payer, signed.payee].map(|address| address.shard(self.shape.level));
+            let is_on_route = self.model.routes.has_hop(start, home, [named.source, node.shard]);
+            hold!(NAME, is_on_route, "{node} consumes a credit from {start} to {home}, which has left its route");
             outbox.push((signed.payment, signed.payee, signed.amount.0));
             self.model.objects.sent.insert(signed.payment, signed);
         }

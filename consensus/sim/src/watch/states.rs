@@ -39,6 +39,8 @@ impl Watch {
         }
         let refused = |error: smt_ledger::LedgerError| (NAME, format!("{node}: {error}"));
         let mut rows = smt_ledger::accounts(node.shard, store).map_err(refused)?;
+        let foreign = rows.iter().find(|(address, _)| !node.shard.contains(address));
+        hold!(super::routes::NAME, foreign.is_none(), "{node} keeps {foreign:?}, an account of another shard");
         random.shuffle(&mut rows);
         let mut trie = Trie::new(self.shape.level);
         let half = rows.len() / 2;

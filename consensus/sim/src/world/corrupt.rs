@@ -72,9 +72,10 @@ impl World {
             return;
         };
         let (shard, wait) = (rogue.shard, rogue.pause(&mut self.random));
-        let bundle = rogue.forge(&self.shape, self.now, &mut self.random);
+        let (bundle, trick) = rogue.forge(&self.shape, self.now, &mut self.random);
         self.watch.forges(&bundle);
         self.count("forged header");
+        trick.into_iter().for_each(|trick| self.count(trick.name()));
         let (from, share) = (self.machines(|node| node.id.shard == shard)[0], self.random.pick(&[300, 600, 1_000]));
         let receivers = self.machines(|node| node.id.shard == bundle.destination && node.me == node.id);
         let message = Rc::new(Message::Credits(Box::new(bundle)));

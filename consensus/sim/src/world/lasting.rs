@@ -29,6 +29,10 @@ impl World {
             let delay = self.lasting.below(self.faults.wrong_clock);
             self.at(delay, Event::SpoilClock);
         }
+        if self.faults.relay_trouble > 0 {
+            let delay = self.lasting.below(self.faults.relay_trouble);
+            self.at(delay, Event::TroubleRelay);
+        }
         if self.faults.leap > 0 {
             let (delay, shard) =
                 (self.lasting.below((self.end - self.now) / 2), self.lasting.pick(&self.honest_shards()));

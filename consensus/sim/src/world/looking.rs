@@ -85,6 +85,7 @@ impl World {
         self.counts.told = self.watch.passed_on;
         self.counts.joined = self.watch.model.joined.len() as u64;
         self.counts.credited = self.watch.model.credited.len() as u64;
+        self.counts.relayed = self.watch.model.relayed;
         self.counts.voided = self.watch.model.voids.len() as u64;
         self.counts.cuts = self.shape.shards.iter().map(|shard| self.watch.model.epoch(*shard).0).sum();
         (self.counts.operations, self.counts.handed_over) =

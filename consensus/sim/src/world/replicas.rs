@@ -12,6 +12,7 @@ impl World {
         // Where entries are fetched quickly, replicas that are behind also run out of memory for them.
         let backlog_bytes = if answer_bytes < 1 << 20 { usize::MAX } else { 64 << 10 };
         let params = Params { batch_max, answer_wait_us, cut_slice, answer_bytes, backlog_bytes, ..Params::default() };
+        let params = Params { cut_credits: self.faults.cut_credits.unwrap_or(params.cut_credits), ..params };
         let Some(small) = self.faults.small else { return params };
         Params {
             window_batches: small.batches * self.shape.replicas,
@@ -186,6 +187,7 @@ impl World {
             Effect::Send(to, ask @ Message::Ask(_)) if follows => self.ask_member(node, to, &Rc::new(ask)),
             Effect::Send(..) | Effect::Broadcast(_) | Effect::Publish(_) if follows => {}
             Effect::Send(to, message) => {
+                self.watch.sends(id, to, &message)?;
                 self.watch.leaves(id, &message, &self.nodes[node].store)?;
                 self.speak_to(node, message, |member| member == to)?;
             }

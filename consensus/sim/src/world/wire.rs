@@ -5,6 +5,10 @@ use super::*;
 impl World {
     /// A message leaves after `wait`.
     pub(super) fn send(&mut self, wait: u64, from: usize, to: usize, message: &Rc<Message>) {
+        let [sender, receiver] = [from, to].map(|node| self.nodes[node].id);
+        if self.faults.is_routed && !self.shape.connects(sender, receiver) && self.watch.rogue != Some(sender.shard) {
+            return;
+        }
         self.counts.messages += 1;
         if self.blocked.contains_key(&(from, to)) {
             self.count("message into a partition");
@@ -47,6 +51,7 @@ impl World {
         if self.calm {
             return delay;
         }
+        delay += self.relay_delay([from, to].map(|node| self.nodes[node].id.shard));
         if let Some((slow, wait)) = self.faults.slow
             && (slow == from || slow == to)
         {

@@ -24,6 +24,7 @@ mod pacing;
 mod planted;
 mod progress;
 mod prune;
+mod routes;
 mod scenarios;
 mod seats;
 mod seeds;

@@ -15,9 +15,9 @@ use smt_sim::keys::{StandIn, public_key};
 use smt_sim::lab::{Lab, pay};
 use smt_sim::shape::Owner;
 use smt_sim::{forge, survivors};
-use smt_types::credit::{Channel, CreditBundle, MAX_BUNDLE_CREDITS};
+use smt_types::credit::{ChainPart, Channel, CreditBundle, Parcel, Stretch};
 use smt_types::cut::{CutVote, Phase};
-use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
+use smt_types::header::CertifiedHeader;
 use smt_types::message::{Ask, MAX_MESSAGE_BYTES, Message};
 use smt_types::report::{BatchBits, MAX_REPORT_BATCHES};
 use smt_types::{Bounded, Canonical, Digest, Epoch, ReplicaIndex, Seq, Signature, SignedOperation, Signer, View};
@@ -146,11 +146,7 @@ fn credits_need_no_gossip() {
         assert_eq!(lab.balance(node, &owner.address), 400 - 5 - shard as u64 + 5 + ((shard + 2) % 3) as u64, "{shard}");
         for peer in (0..3).filter(|peer| *peer == (shard + 1) % 3) {
             let peer = lab.places[peer * 3].id.shard;
-            assert_eq!(
-                lab.replica(node).consumed_by(peer).count,
-                1,
-                "shard {shard} does not know what {peer} has consumed"
-            );
+            assert_eq!(lab.replica(node).consumed_by(peer), 1, "shard {shard} does not know what {peer} has consumed");
         }
     }
 }
@@ -173,8 +169,8 @@ fn a_false_credit_keeps_no_true_one_from_arriving() {
         }
         if let Some(header) = header.clone() {
             let credit = forge::credit(x.address, 7, [9; 32], y.address, 1);
-            let (destination, credits) = (lab.places[3].id.shard, Bounded::truncated(vec![credit]));
-            let batch = CreditBundle { header, destination, first: 0, credits };
+            let parcels = Stretch(Bounded::truncated(forge::one_by_one(&[credit])));
+            let batch = CreditBundle { header, destination: lab.places[3].id.shard, parcels };
             (3..6).for_each(|to| lab.hand(LIAR, to, Message::Credits(Box::new(batch.clone()))));
         }
         lab.deliver(|_| true);
@@ -182,7 +178,7 @@ fn a_false_credit_keeps_no_true_one_from_arriving() {
     assert_eq!(credited(&lab, 3), 3);
 }
 
-/// A million credits come up under one header, in a hundred messages. No cut consumes them all at once.
+/// A million credits come up under one header, in some sixty messages. No cut consumes them all at once.
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn a_million_credits_arrive() {
@@ -200,26 +196,24 @@ fn a_million_credits_arrive() {
         let content = smt_types::credit::Content::Answer(Bounded::default());
         smt_types::credit::Credit { content, ..forge::credit(payer, number, id, payee, 0) }
     };
-    let sent = (0..CREDITS).fold(Channel::default(), |channel, number| channel.extend(&credit(number)).unwrap());
-    let changes = LinkChanges(Bounded::truncated(vec![LinkChange { peer: here, sent, received: Channel::default() }]));
-    let mut header = lab.shape.network.genesis_headers[0].clone();
-    (header.epoch, header.links, header.dense.time_us) = (Epoch(1), changes.digest(), lab.now);
-    let signatures = (0..2).map(|n| header.sign(ReplicaIndex(n), &StandIn::new(n.into()))).collect();
-    let header = CertifiedHeader { header, changes, signatures: Bounded::truncated(signatures) };
-    let mut first = Some(0);
-    while let Some(from) = first {
-        let credits = (from..CREDITS).take(MAX_BUNDLE_CREDITS).map(credit).collect();
-        let (destination, credits) = (here, Bounded::truncated(credits));
-        let batch = CreditBundle { header: header.clone(), destination, first: from, credits };
-        (3..5).for_each(|to| lab.hand(0, to, Message::Credits(Box::new(batch.clone()))));
-        first = lab.mail.iter().find_map(|mail| match &mail.message {
-            Message::Ask(Ask::Credits { first, .. }) if (mail.from, mail.to) == (3, 0) => Some(*first),
+    let all = Parcel::pack(Channel::default(), (0..CREDITS).map(credit)).unwrap();
+    let header = forge::bundle(&lab, Epoch(1), here, all[all.len() - 1..].to_vec()).header;
+    (3..5).for_each(|to| lab.hand(0, to, Message::Header(Box::new(header.clone()))));
+    let ending_at =
+        |count| all.binary_search_by_key(&count, |parcel| parcel.after().count).ok().map(|at| all[at].clone());
+    let mut wanted = Some((0, CREDITS));
+    while let Some((first, count)) = wanted {
+        let part =
+            ChainPart { source: header.header.shard, parcels: Stretch::gather(first, count, ending_at).unwrap() };
+        (3..5).for_each(|to| lab.hand(0, to, Message::Chain(Box::new(part.clone()))));
+        wanted = lab.mail.iter().find_map(|mail| match mail.message {
+            Message::Ask(Ask::Chain { first, count, .. }) if (mail.from, mail.to) == (3, 0) => Some((first, count)),
             _ => None,
         });
         lab.mail.clear();
     }
     let arrived = lab.events.iter().filter(|(at, event)| *at == 3 && matches!(event, Event::Incoming { .. })).count();
-    assert_eq!(arrived, 262_144 / 1_024, "all are verified, and as many are kept as any cut consumes");
+    assert_eq!(arrived, 131_072 / 1_024 + 1, "all are verified, and memory holds one share and a parcel");
     lab.stop(5);
     let mut consumed = vec![0];
     while consumed.len() < 3 {
@@ -229,7 +223,7 @@ fn a_million_credits_arrive() {
         consumed.dedup();
         assert!(lab.now < header.header.dense.time_us + 60_000_000, "the cuts consume only {consumed:?}");
     }
-    assert!(consumed[2] == 2 * consumed[1] && consumed[2] < CREDITS / 4, "{consumed:?}");
+    assert_eq!(consumed, [0, 131_072, 262_144], "each cut takes the share of one of two sources");
 }
 
 /// One of nine lists payments of an earlier cut, which others have forgotten. No cut takes them in again.

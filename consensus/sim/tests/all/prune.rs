@@ -116,9 +116,10 @@ fn without_a_limit_payments_stay_and_empty_epochs_go() {
     assert_eq!((archive::first_kept(store), archive::thinned(store)), (Epoch(0), horizon.whole));
     let of_payments =
         [Column::Payment, Column::History, Column::Credited, Column::Indexed, Column::Batch, Column::Applied];
-    for column in of_payments.into_iter().chain([Column::Outbox, Column::Inbox, Column::Certificate]) {
+    for column in of_payments.into_iter().chain([Column::Inbox, Column::Certificate]) {
         assert_eq!(store.len(column), before.len(column), "{column:?}");
     }
+    assert_eq!(store.len(Column::Outbox), 0, "no history points to consumed credits of the outbox");
     for id in &payments {
         let (_, _, epoch) = archive::payment(store, id).unwrap();
         assert!(index::contents(store, epoch).is_some() && archive::decision(store, epoch).is_some());

@@ -429,19 +429,19 @@ fn views_meet_after_one_replica_was_alone() {
 /// and no signature, is refused at the gate, alone and with credits.
 #[test]
 fn a_header_of_epoch_zero_credits_nothing() {
-    use smt_types::credit::{Channel, CreditBundle};
+    use smt_types::credit::{Channel, CreditBundle, Stretch};
     use smt_types::header::{CertifiedHeader, LinkChange, LinkChanges};
     let lab = Lab::new(1);
     let (source, here) = (lab.places[3].id.shard, lab.places[0].id.shard);
     let (payer, payee) = (lab.owner(3, 0), lab.owner(0, 0));
     let credit = forge::credit(payer.address, 0, [7; 32], payee.address, 1_000_000);
-    let sent = Channel::default().extend(&credit).unwrap();
+    let parcels = Stretch(Bounded::truncated(forge::one_by_one(&[credit])));
+    let sent = parcels.0[0].after();
     let changes = LinkChanges(Bounded::truncated(vec![LinkChange { peer: here, sent, received: Channel::default() }]));
     let genesis = &lab.shape.network.genesis_headers[source.index() as usize];
     let header = smt_types::SnapshotHeader { links: changes.digest(), ..genesis.clone() };
     let header = CertifiedHeader { header, changes, signatures: Bounded::default() };
-    let credits =
-        CreditBundle { header: header.clone(), destination: here, first: 0, credits: Bounded::truncated(vec![credit]) };
+    let credits = CreditBundle { header: header.clone(), destination: here, parcels };
     for message in [Message::Header(Box::new(header)), Message::Credits(Box::new(credits))] {
         assert!(lab.is_refused(3, 0, message));
     }

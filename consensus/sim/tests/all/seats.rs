@@ -9,7 +9,7 @@ use smt_sim::keys::{self, StandIn};
 use smt_sim::lab::{Lab, Mail, pay};
 use smt_sim::shape::shape;
 use smt_sim::{Options, sweep};
-use smt_types::credit::{Credit, CreditBundle};
+use smt_types::credit::{Credit, CreditBundle, Parcel, Stretch};
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate};
 use smt_types::evidence::SignedHeader;
 use smt_types::header::{CertifiedHeader, LinkChanges};
@@ -297,13 +297,14 @@ fn a_quorum_of_old_keys_pays_no_credits() {
         let closing = archive::header(&lab.places[0].store, payer.shard, Epoch(2)).unwrap();
         let mut link = *closing.changes.0.iter().find(|link| link.peer == payee.shard).unwrap();
         let credit = Credit { payment: pay(&payer, 1, payee.address, 5).payment.id(), ..honest };
-        link.sent = link.sent.extend(&credit).unwrap();
+        let parcel = Parcel::new(link.sent, vec![credit]).unwrap();
+        link.sent = parcel.after();
         let old = lab.shape.network.committees[0].element();
         for (epoch, from) in [1, 2, 3].into_iter().flat_map(|epoch| bringers.iter().map(move |from| (epoch, *from))) {
             let header = SnapshotHeader { epoch: Epoch(epoch), next: old, ..closing.header.clone() };
             let header = certified_by_old_keys(lab, header, LinkChanges(Bounded::truncated(vec![link])));
-            let credits = Bounded::truncated(vec![credit.clone()]);
-            let bundle = CreditBundle { header, destination: payee.shard, first: 1, credits };
+            let parcels = Stretch(Bounded::truncated(vec![parcel.clone()]));
+            let bundle = CreditBundle { header, destination: payee.shard, parcels };
             lab.hand(from, replicas, Message::Credits(Box::new(bundle)));
         }
         lab.live(3_000_000, |_| true);

@@ -25,6 +25,33 @@ fn small_seeds_pass(count: u64) {
 }
 
 #[test]
+fn five_short_seeds_with_long_routes_pass() {
+    // Seed 1 has a long outage, which would double the time.
+    for (count, level) in [(4, 2), (1, 3)] {
+        let totals = sweep_from(2, count, Options { seconds: 10, ..routed(level) });
+        assert!(totals.relayed > 100 * count, "shards pass credits on: {}", totals.relayed);
+    }
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn fifty_six_seeds_with_long_routes_pass() {
+    for (count, level) in [(48, 2), (8, 3)] {
+        let totals = sweep_from_zero(count, routed(level));
+        assert!(totals.relayed > 300 * count, "shards pass credits on: {}", totals.relayed);
+        assert!(totals.delivered > 0, "objects get payments and messages");
+        assert!(totals.deleted > 0 && totals.changes.0 > 0, "old epochs are deleted, and seats are replaced");
+        for fault in ["dead relay", "slow relay", "crash", "forged header"] {
+            assert!(totals.faults.contains_key(fault), "no seed has a {fault}");
+        }
+    }
+}
+
+fn routed(level: u8) -> Options {
+    Options { routed: true, level: Some(level), ..Options::default() }
+}
+
+#[test]
 #[ignore = "slow: scripts/test networks"]
 fn fifty_seeds_pass() {
     seeds_pass(50);
@@ -37,8 +64,12 @@ fn two_hundred_seeds_pass() {
 }
 
 fn sweep_from_zero(count: u64, options: Options) -> Totals {
+    sweep_from(0, count, options)
+}
+
+fn sweep_from(first: u64, count: u64, options: Options) -> Totals {
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
-    let totals = sweep(0, count, options, threads, 3, |_, _| {});
+    let totals = sweep(first, count, options, threads, 3, |_, _| {});
     for (seed, name, what) in &totals.failed {
         println!("seed {seed}: {name}: {what}");
         println!("  again: {}", options.command(*seed));

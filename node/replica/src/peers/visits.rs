@@ -1,4 +1,5 @@
-//! Connects to shards outside the own district while they are needed: for credits, and for requests that are forwarded.
+//! Connects to shards outside the own district while clients' requests are forwarded to them. Credits need no visits, because they travel
+//! between partners.
 //!
 //! A *visit* dials the replica of the own index, and all of the shard if that one does not answer. If none does, it looks for newer address
 //! records. Replicas know those of adjacent shards, so the search walks towards the shard in at most seven steps.
@@ -15,7 +16,6 @@ use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
-use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
 use tracing::debug;
 
@@ -39,8 +39,6 @@ pub struct Visits {
     node: NodeId,
     swarm: SwarmHandle,
     view: Arc<NetworkView>,
-    /// The core's thread starts searches too.
-    runtime: Handle,
     searches: Semaphore,
     shards: Mutex<BTreeMap<ShardAddress, Visit>>,
 }
@@ -56,18 +54,7 @@ struct Visit {
 impl Visits {
     pub(crate) fn new(node: NodeId, swarm: SwarmHandle, view: Arc<NetworkView>) -> Arc<Visits> {
         let searches = Semaphore::new(SEARCHES_MAX);
-        Arc::new(Visits { node, swarm, view, runtime: Handle::current(), searches, shards: Mutex::default() })
-    }
-
-    /// The peer to which messages for a replica go. They wait in its queue until it is connected.
-    pub(crate) fn peer(self: &Arc<Self>, node: NodeId) -> Option<PeerId> {
-        let known = self.view.peer_book.peer(node);
-        if self.is_near(node.shard) {
-            return known;
-        }
-        let dialled = self.dial(node);
-        self.search_if_unreached(node.shard);
-        known.filter(|peer| self.swarm.version(peer).is_some()).or(dialled)
+        Arc::new(Visits { node, swarm, view, searches, shards: Mutex::default() })
     }
 
     /// Waits a few seconds at most until some replica of a distant shard is connected.
@@ -198,7 +185,7 @@ impl Visits {
             if visit.searched.is_none_or(|since| since.elapsed() >= SEARCHES_APART) {
                 visit.searched = Some(Instant::now());
                 let visits = self.clone();
-                self.runtime.spawn(async move { tokio::time::timeout(SEARCHES_APART, visits.search(shard)).await });
+                tokio::spawn(async move { tokio::time::timeout(SEARCHES_APART, visits.search(shard)).await });
             }
             visit.searched
         })

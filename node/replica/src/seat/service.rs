@@ -1,7 +1,6 @@
 //! The task behind changes of seats: a member passes its operator's approvals to the core, and a candidate reports its progress.
 //!
-//! A member holds an approval back while the change would hurt: while the newcomer does not follow closely, or while another shard
-//! is very far behind with this shard's credits.
+//! A member holds an approval back while the newcomer does not follow closely, because the change would hurt then.
 
 use super::approvals::{Approval, Approvals, Name};
 use super::candidates::{Candidate, Candidates, Progress};
@@ -10,10 +9,9 @@ use crate::ReplicaHandle;
 use crate::job::Job;
 use crate::peers::NetworkView;
 use smt_genesis::keys::ReplicaSecrets;
-use smt_ledger::Link;
 use smt_types::message::NodeId;
 use smt_types::seat::MAX_APPROVALS;
-use smt_types::{Budgets, Epoch, PublicKey, Reconfiguration, Rules, ShardAddress, Signer as _, Succession};
+use smt_types::{Budgets, Epoch, PublicKey, Reconfiguration, Rules, Signer as _, Succession};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tracing::{info, warn};
@@ -24,15 +22,8 @@ const LOOK: Duration = Duration::from_millis(500);
 /// A candidate follows closely if it is at most this many epochs behind, and those of a second.
 const BEHIND_MAX: u64 = 2;
 
-/// Most credits to one shard that may wait when a committee closes. All are then sent under its last header, and a shard takes some four
-/// million under one header.
-const BACKLOG_MAX: u64 = 1 << 20;
-
 /// An approval, with the reason if this node holds it back.
 pub type Standing = (Approval, Option<String>);
-
-/// More than [`BACKLOG_MAX`] credits, and the shard that has not consumed them.
-type Backlog = (u64, ShardAddress);
 
 /// What a node knows of candidates and of its operator's approvals.
 pub struct SeatService {
@@ -87,15 +78,11 @@ impl SeatService {
     pub async fn run(self: Arc<Self>, folder: Approvals, candidate: Option<(NodeId, ReplicaSecrets)>) {
         loop {
             let asked = self.handle.ask(|replica, _| {
-                let waiting = |(peer, link): (ShardAddress, Link)| {
-                    (link.sent.count.saturating_sub(replica.consumed_by(peer).count), peer)
-                };
-                let backlog = replica.ledger().links().map(waiting).max().filter(|(credits, _)| *credits > BACKLOG_MAX);
-                (replica.succession().clone(), (replica.rules(), replica.budgets()), replica.decided(), backlog)
+                (replica.succession().clone(), (replica.rules(), replica.budgets()), replica.decided())
             });
-            if let Ok((succession, present, decided, backlog)) = asked.await {
+            if let Ok((succession, present, decided)) = asked.await {
                 if !self.handle.node().is_follower() {
-                    self.pass_on(&folder, &succession, present, decided, backlog).await;
+                    self.pass_on(&folder, &succession, present, decided).await;
                 }
                 if let Some((node, secrets)) = &candidate {
                     self.apply(*node, secrets, &succession, decided).await;
@@ -106,14 +93,7 @@ impl SeatService {
     }
 
     /// Deletes the approvals that are over, and gives the core those that need not wait.
-    async fn pass_on(
-        &self,
-        folder: &Approvals,
-        succession: &Succession,
-        present: (Rules, Budgets),
-        decided: Epoch,
-        backlog: Option<Backlog>,
-    ) {
+    async fn pass_on(&self, folder: &Approvals, succession: &Succession, present: (Rules, Budgets), decided: Epoch) {
         let mut standing: Vec<Standing> = Vec::new();
         for approval in folder.read() {
             let name = Name::from(&approval.change);
@@ -123,7 +103,7 @@ impl SeatService {
                     Err(error) => warn!(%name, reason, %error, "cannot delete an approval"),
                 }
             } else if standing.len() < MAX_APPROVALS {
-                let waits = self.obstacle(&approval.change, backlog);
+                let waits = self.obstacle(&approval.change);
                 standing.push((approval, waits));
             }
         }
@@ -135,11 +115,8 @@ impl SeatService {
     }
 
     /// Why a change has to wait.
-    fn obstacle(&self, change: &Reconfiguration, backlog: Option<Backlog>) -> Option<String> {
+    fn obstacle(&self, change: &Reconfiguration) -> Option<String> {
         let Reconfiguration::Seat(change) = change else { return None };
-        if let Some((credits, shard)) = backlog {
-            return Some(format!("shard {shard} has to consume {credits} credits of this shard first"));
-        }
         let is_it =
             |found: &Candidate| (found.progress.node.replica, found.progress.key) == (change.seat, change.new.ed25519);
         let of_a_second = 1000u64.checked_div(self.view.genesis.epoch_ms.into()).unwrap_or(0);

@@ -1,7 +1,7 @@
 //! The file format of snapshots.
 //!
 //! ```text
-//! file   = "smt-snapshot 3\n\0" · record …
+//! file   = "smt-snapshot 4\n\0" · record …
 //! record = tag u8 · length u32 LE · body
 //! ```
 //!
@@ -9,21 +9,24 @@
 //! | --- | --- |
 //! | 1 | canonical [`Head`]: the first record after the hand-overs, and the only one of its kind |
 //! | 2 | canonical [`StateChunk`]: accounts or rows of objects, in any order |
-//! | 3 | canonical [`Unconsumed`]: credits to one other shard |
+//! | 3 | canonical [`Outbox`]: one for each shard that has ever been sent credits, after all chunks |
 //! | 4 | number of the records before, u32 LE: the end |
 //! | 5 | canonical [`HandOver`]: those of the shard from genesis to the head's committee stand first, oldest first |
+//! | 6 | canonical [`Stretch`]: parcels of the outbox before, each record with those that precede the last one's |
 //!
 //! Records have no checksums: each is verified against the head, and the head by its committee's signatures. While a
 //! state is being fetched, the file has no end record, and a partial last record is removed after a crash.
 
-use smt_ledger::snapshot::{Head, MAX_CHUNK_BYTES, MAX_HEAD_BYTES, StateChunk, Unconsumed};
+use smt_ledger::snapshot::{Head, MAX_CHUNK_BYTES, MAX_HEAD_BYTES, Outbox, StateChunk};
+use smt_types::credit::Stretch;
+use smt_types::message::MAX_MESSAGE_BYTES;
 use smt_types::seat::{MAX_HAND_OVER_BYTES, MAX_HAND_OVERS};
 use smt_types::{Canonical, DecodeError, HandOver};
 use std::fs::{File, OpenOptions};
 use std::io::{self, BufReader, BufWriter, Read, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
-const MAGIC: &[u8; 16] = b"smt-snapshot 3\n\0";
+const MAGIC: &[u8; 16] = b"smt-snapshot 4\n\0";
 
 /// Longest body in bytes.
 const BODY_BYTES_MAX: usize = 320 << 20;
@@ -35,8 +38,10 @@ pub enum Part {
     Head(Box<Head>),
     /// Accounts or rows of objects.
     Chunk(StateChunk),
-    /// Credits to another shard.
-    Unconsumed(Box<Unconsumed>),
+    /// The outbox for another shard.
+    Outbox(Box<Outbox>),
+    /// Parcels of the last outbox that are not consumed.
+    Parcels(Stretch),
     /// The end, with the number of records before.
     End(u32),
     /// A change of the shard's committee.
@@ -90,7 +95,8 @@ impl Part {
         match self {
             Part::Head(head) => (1, head.to_bytes()),
             Part::Chunk(chunk) => (2, chunk.to_bytes()),
-            Part::Unconsumed(credits) => (3, credits.to_bytes()),
+            Part::Outbox(outbox) => (3, outbox.to_bytes()),
+            Part::Parcels(stretch) => (6, stretch.to_bytes()),
             Part::End(count) => (4, count.to_le_bytes().to_vec()),
             Part::HandOver(hand_over) => (5, hand_over.to_bytes()),
         }
@@ -100,9 +106,10 @@ impl Part {
         match tag {
             1 => Ok(Part::Head(Box::new(Head::from_bytes(body, MAX_HEAD_BYTES)?))),
             2 => Ok(Part::Chunk(StateChunk::from_bytes(body, MAX_CHUNK_BYTES)?)),
-            3 => Ok(Part::Unconsumed(Box::new(Unconsumed::from_bytes(body, BODY_BYTES_MAX)?))),
+            3 => Ok(Part::Outbox(Box::new(Outbox::from_bytes(body, MAX_MESSAGE_BYTES)?))),
             4 => Ok(Part::End(u32::from_bytes(body, 4)?)),
             5 => Ok(Part::HandOver(Box::new(HandOver::from_bytes(body, MAX_HAND_OVER_BYTES)?))),
+            6 => Ok(Part::Parcels(Stretch::from_bytes(body, MAX_MESSAGE_BYTES)?)),
             _ => Err(None),
         }
     }
@@ -193,6 +200,16 @@ impl Reader {
         self.at = self.at.saturating_add(5).saturating_add(u64::from(length));
         self.count = self.count.saturating_add(1);
         Ok(Some(part))
+    }
+
+    /// Continues with the record at a position that [`Reader::at`] has named.
+    ///
+    /// # Errors
+    /// [`FileError::Io`].
+    pub fn seek(&mut self, at: u64) -> Result<(), FileError> {
+        let failed = |source| FileError::Io { operation: "reading", file: self.file.clone(), source };
+        self.at = self.input.seek(SeekFrom::Start(at)).map_err(failed)?;
+        Ok(())
     }
 
     /// Position of the next record.

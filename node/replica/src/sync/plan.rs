@@ -220,8 +220,7 @@ impl<'a> Plan<'a> {
     }
 
     /// Replicas that are connected and have sent nothing invalid, the fastest first. Those that have not been tried count as fast.
-    #[must_use]
-    pub fn ranked(&self) -> Vec<NodeId> {
+    fn ranked(&self) -> Vec<NodeId> {
         let mut peers: Vec<_> = self.usable().collect();
         peers.sort_by_key(|(_, peer)| Reverse(peer.speed.unwrap_or(u64::MAX)));
         peers.into_iter().map(|(node, _)| *node).collect()

@@ -8,12 +8,14 @@ use super::file::{FileError, Part, Reader, Writer};
 use super::plan::{News, Plan};
 use super::wire::{Answer, Ask};
 use crate::peers::PeerBook;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, join_all};
 use smt_consensus::Roster;
 use smt_gossip::SwarmHandle;
-use smt_ledger::snapshot::{Coverage, Head, SnapshotError, Tree, Unconsumed};
+use smt_ledger::snapshot::{Backlog, Coverage, Head, Outbox, SnapshotError, Tree};
+use smt_types::credit::Stretch;
 use smt_types::message::NodeId;
 use smt_types::{CachedChecker, Epoch, ShardAddress, Succession};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -23,8 +25,8 @@ use tracing::{info, warn};
 /// Time limit for an answer.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Time limit for all credits to one shard from one replica.
-const CREDITS_PATIENCE: Duration = Duration::from_secs(60);
+/// How often all replicas are asked for credits, a second apart, if one of them has not answered.
+const CREDITS_ROUNDS: usize = 10;
 
 /// How often to decide what to do next if nothing happens.
 const TICK: Duration = Duration::from_millis(25);
@@ -42,6 +44,9 @@ pub enum SearchError {
     /// The state needs a newer program. No peer is at fault.
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
+    /// The state is incomplete without the credits that are on their way, and a later search may get them.
+    #[error("no replica has answered when asked for the credits to shard {0}")]
+    Credits(ShardAddress),
 }
 
 /// A progress report.
@@ -51,6 +56,8 @@ pub enum Step {
     Needed,
     /// Parts of it have arrived.
     Progress(Progress),
+    /// All accounts and objects have arrived. So many credits to this shard are still missing.
+    Credits(ShardAddress, u64),
 }
 
 /// How much of a state has arrived.
@@ -162,7 +169,7 @@ impl Search {
                         let Some((coverage, writer)) = plan.coverage().zip(output) else { return Ok(None) };
                         let progress = Progress::of(coverage);
                         info!(%node, has = %progress, ms = now(), "received all accounts and objects");
-                        self.finish(coverage.head(), plan.succession(), plan.ranked(), &checker, writer).await?;
+                        self.finish(coverage.head(), plan.succession(), &checker, writer, report).await?;
                         return Ok(Some(progress));
                     }
                 }
@@ -184,61 +191,93 @@ impl Search {
         Ok(Some(Writer::begin(file, plan.succession().hand_overs(), head)?))
     }
 
-    /// Fetches the unconsumed credits, and ends the file.
+    /// Fetches the credits that other shards have not consumed, and ends the file.
     async fn finish(
         &self,
         head: &Head,
         succession: &Succession,
-        sources: Vec<NodeId>,
         checker: &CachedChecker,
         mut writer: Writer,
+        report: &(dyn Fn(Step) + Sync),
     ) -> Result<(), SearchError> {
-        let mut sources: Vec<(Duration, NodeId)> = sources.into_iter().map(|node| (Duration::ZERO, node)).collect();
-        'links: for link in head.opening.links.0.iter().filter(|link| link.sent.count > 0) {
-            // A replica that has taken long is asked last, so that it cannot delay each link.
-            sources.sort_by_key(|(spent, _)| *spent);
-            for (spent, source) in &mut sources {
-                let started = Instant::now();
-                let asked = self.unconsumed(head, link.peer, link.sent.count, *source);
-                let answer = tokio::time::timeout(CREDITS_PATIENCE, asked).await;
-                *spent = spent.saturating_add(started.elapsed());
-                let Ok(Some(credits)) = answer else { continue };
-                let Some(credits) = credits else { continue 'links };
-                match block_in_place(|| credits.verify(head, succession, checker)) {
-                    Ok(()) => {
-                        block_in_place(|| writer.append(&Part::Unconsumed(Box::new(credits))))?;
-                        continue 'links;
-                    }
-                    Err(error) => info!(%source, %error, "a replica lacks some of the credits"),
+        let (mut spent, mut reported) = (BTreeMap::new(), Instant::now());
+        let destinations = head.opening.links.0.iter().filter(|link| link.sent.count > 0).map(|link| link.peer);
+        for destination in Vec::from_iter(destinations) {
+            let outbox = self.outbox(destination, head, succession, checker).await?;
+            let mut backlog = block_in_place(|| outbox.verify(head, succession, checker))?;
+            block_in_place(|| writer.append(&Part::Outbox(Box::new(outbox))))?;
+            while let missing = backlog.missing()
+                && !missing.is_empty()
+            {
+                let (shard, credits) = (backlog.destination(), missing.end.saturating_sub(missing.start));
+                if reported.elapsed() >= TELL {
+                    reported = Instant::now();
+                    report(Step::Credits(shard, credits));
                 }
+                let Some(stretch) = self.next_stretch(&mut backlog, &mut spent).await? else {
+                    // Usually that shard has consumed them meanwhile.
+                    warn!(node = %self.node, %shard, credits, "no replica has the oldest credits to a shard any more");
+                    break;
+                };
+                block_in_place(|| writer.append(&Part::Parcels(stretch)))?;
             }
-            warn!(shard = %link.peer, "credits to a shard are missing: other replicas must send them");
         }
         Ok(block_in_place(|| writer.finish())?)
     }
 
-    /// What `source` has of the credits that another shard has not consumed, unverified. `Some(None)` if that shard has consumed all `sent`.
-    async fn unconsumed(
+    /// Asks all replicas about an outbox. Nothing proves how much of it is consumed, so this takes the lower median of their answers. A liar can
+    /// then neither hide credits nor make this node fetch the whole past.
+    async fn outbox(
         &self,
-        head: &Head,
         destination: ShardAddress,
-        sent: u64,
-        source: NodeId,
-    ) -> Option<Option<Unconsumed>> {
-        let mut credits: Option<Unconsumed> = None;
-        loop {
-            let ask = Ask::Outbox(destination, credits.as_ref().map(Unconsumed::next));
-            let (_, _, answer) = self.ask(source, ask).await;
-            let Ok(Answer::Outbox(start, batch)) = answer else { break };
-            if credits.is_none() && start.count >= sent {
-                return Some(None);
+        head: &Head,
+        succession: &Succession,
+        checker: &CachedChecker,
+    ) -> Result<Outbox, SearchError> {
+        let answers = join_all(self.peers().into_iter().map(|peer| self.ask(peer, Ask::Outbox(destination)))).await;
+        let outbox = |(_, _, answer)| if let Ok(Answer::Outbox(outbox)) = answer { Some(*outbox) } else { None };
+        let mut said: Vec<Outbox> = answers.into_iter().filter_map(outbox).collect();
+        said.sort_by_key(|outbox| outbox.consumed);
+        let consumed = said.get(said.len().saturating_sub(1) / 2).ok_or(SearchError::Credits(destination))?.consumed;
+        let with = |shown_by| Outbox { destination, consumed, shown_by };
+        let headers = said.into_iter().filter_map(|outbox| outbox.shown_by).map(|header| with(Some(header)));
+        let valid = headers.filter(|outbox| block_in_place(|| outbox.verify(head, succession, checker).is_ok()));
+        let newest = valid.max_by_key(|outbox| outbox.shown_by.as_ref().map(|certified| certified.header.epoch));
+        Ok(newest.unwrap_or(with(None)))
+    }
+
+    /// The next verified stretch of a backlog. `None` if all replicas answer, and none has it. `spent` is how long each replica has taken so
+    /// far: the one with the least is asked first, so that a slow one gets few requests.
+    async fn next_stretch(
+        &self,
+        backlog: &mut Backlog,
+        spent: &mut BTreeMap<NodeId, Duration>,
+    ) -> Result<Option<Stretch>, SearchError> {
+        let ask = Ask::Parcels(backlog.destination(), backlog.missing().start, backlog.missing().end);
+        let mut denials = 0usize;
+        for _ in 0..CREDITS_ROUNDS {
+            let mut peers = self.peers();
+            peers.sort_by_key(|peer| spent.get(peer).copied());
+            denials = 0;
+            for peer in &peers {
+                let started = Instant::now();
+                let (_, _, answer) = self.ask(*peer, ask.clone()).await;
+                let total = spent.entry(*peer).or_default();
+                *total = total.saturating_add(started.elapsed());
+                match answer {
+                    Ok(Answer::Parcels(stretch)) if backlog.take(&stretch).is_ok() => return Ok(Some(stretch)),
+                    Ok(_) => denials = denials.saturating_add(1),
+                    Err(_) => {}
+                }
             }
-            let have = credits.get_or_insert_with(|| Unconsumed::new(destination, start));
-            if batch.is_none_or(|batch| !have.take(head, *batch)) {
-                break;
+            if denials == peers.len() && denials > 0 {
+                return Ok(None);
             }
+            tokio::time::sleep(Duration::from_secs(1)).await;
         }
-        credits.map(Some)
+        // One replica that never answers must not keep this node out for good.
+        let liars = self.roster.of(self.node.shard).map_or(0, |known| known.newest().liars());
+        if denials > liars { Ok(None) } else { Err(SearchError::Credits(backlog.destination())) }
     }
 
     /// Sends a request to one replica.

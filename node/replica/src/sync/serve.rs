@@ -8,7 +8,7 @@ use super::lease::Lease;
 use super::wire::{Answer, Ask, Standing};
 use smt_consensus::{Column, Reader as _, Replica, archive, links};
 use smt_ledger::ShardLedger;
-use smt_ledger::snapshot::Held;
+use smt_ledger::snapshot::{Held, Outbox};
 use smt_store::disk::Disk;
 use smt_trie::KeyPath;
 use smt_types::Epoch;
@@ -19,6 +19,9 @@ const PATIENCE_US: u64 = 2_000_000;
 
 /// How far ahead a cut may be booked.
 const AHEAD_MAX: u64 = 16;
+
+/// The bytes of a credit without a memo.
+const CREDIT_BYTES: u64 = 117;
 
 /// The held cut, managed by the core's thread beside its ledger.
 #[derive(Debug, Default)]
@@ -70,10 +73,18 @@ impl StateServer {
                 let chunk = self.held(replica, now, *epoch).and_then(|_| replica.ledger().held_chunk(*tree, &path));
                 chunk.map_or(Answer::Gone, Answer::Chunk)
             }
-            Ask::Outbox(destination, first) => {
-                let consumed = replica.consumed_by(*destination);
-                let credits = links::credits_for(disk, shard, shard, *destination, first.unwrap_or(consumed.count));
-                Answer::Outbox(consumed, credits.map(Box::new))
+            Ask::Outbox(destination) => Answer::Outbox(Box::new(Outbox {
+                destination: *destination,
+                consumed: replica.consumed_by(*destination),
+                shown_by: links::own_header_for(disk, shard, *destination),
+            })),
+            Ask::Parcels(destination, first, count) => {
+                // The reader has to catch up from the held cut afterwards.
+                if let Hold::Offered(_, lease) = &mut self.hold {
+                    lease.asked(now);
+                }
+                archive::stretch(disk, Column::Outbox, *destination, *first, *count)
+                    .map_or(Answer::Gone, Answer::Parcels)
             }
             // Answered elsewhere from the store.
             Ask::Follow(_) => Answer::Gone,
@@ -150,7 +161,9 @@ impl StateServer {
             && let Hold::Preparing(epoch, thread) = std::mem::take(&mut self.hold)
         {
             match thread.join() {
-                Ok(bytes) => self.hold = Hold::Offered(epoch, Lease::new(now, bytes)),
+                Ok(bytes) => {
+                    self.hold = Hold::Offered(epoch, Lease::new(now, bytes.saturating_add(backlog_bytes(replica))))
+                }
                 Err(_) => self.release(replica),
             }
         }
@@ -187,4 +200,10 @@ impl StateServer {
             held: if let Hold::Offered(epoch, _) = self.hold { Some(epoch) } else { None },
         }
     }
+}
+
+/// About how many bytes the credits have that other shards have not consumed. A reader fetches them with the state.
+fn backlog_bytes(replica: &Replica<ShardLedger>) -> usize {
+    let waiting = replica.unacknowledged().map(|(_, credits)| credits);
+    usize::try_from(waiting.fold(0, u64::saturating_add).saturating_mul(CREDIT_BYTES)).unwrap_or(usize::MAX)
 }

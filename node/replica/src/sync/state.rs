@@ -3,19 +3,22 @@
 use super::file::{FileError, Part, Reader};
 use smt_consensus::{Column, Network, Write, adopt, archive};
 use smt_ledger::ShardLedger;
-use smt_ledger::snapshot::{Assembly, Head, SnapshotError, Unconsumed};
+use smt_ledger::snapshot::{Assembly, Backlog, Head, Outbox, SnapshotError};
+use smt_store::{Store, StoreError};
+use smt_types::limits::MAX_SOURCES;
 use smt_types::seat::SeatError;
 use smt_types::{Checker, Epoch, HandOver, ReplicaIndex, ShardAddress, Succession};
 use std::path::{Path, PathBuf};
 
-/// A shard's verified state with its unconsumed credits.
+/// A shard's verified state. Its unconsumed credits stay in the file, because they may not fit into memory.
 pub struct ShardState {
     /// Everything except accounts, objects and credits.
     pub head: Head,
     /// The ledger.
     pub ledger: ShardLedger,
-    /// Credits on their way to other shards.
-    pub unconsumed: Vec<Unconsumed>,
+    /// The outboxes, each with the position in the file at which its parcels begin.
+    outboxes: Vec<(Outbox, u64)>,
+    file: PathBuf,
     /// The shard's hand-overs from genesis on.
     pub hand_overs: Vec<HandOver>,
 }
@@ -27,6 +30,9 @@ pub enum ImportError {
     /// The file cannot be read.
     #[error(transparent)]
     File(#[from] FileError),
+    /// The state cannot be stored.
+    #[error(transparent)]
+    Store(#[from] StoreError),
     /// It belongs to another network, or to a shard that this one does not have.
     #[error("the snapshot {} belongs to shard {shard} of network {network}, not to this network", file.display())]
     Foreign {
@@ -49,26 +55,36 @@ pub enum ImportError {
     /// Its hand-overs do not follow from genesis.
     #[error("a hand-over in the snapshot {} is invalid", .0.display())]
     HandOver(PathBuf, #[source] SeatError),
-    /// It does not begin with hand-overs and a head, or there are records after the end.
+    /// Its records do not have the order that [the format](super::file) prescribes.
     #[error("the records of the snapshot {} are in a wrong order", .0.display())]
     Order(PathBuf),
 }
 
 impl ShardState {
-    /// The rows that can be too many for one write set: [`ShardLedger::bulk`], and credits. A store may get them at any time, because nothing
-    /// reads a credit before a header counts it.
-    pub fn bulk(&self) -> impl Iterator<Item = Write> {
-        let credits = self.unconsumed.iter().flat_map(Unconsumed::writes);
-        self.ledger.bulk().chain(credits.filter(|write| write.column == Column::Outbox))
+    /// Stores the rows that can be too many for one write set: [`ShardLedger::bulk`], and the parcels in the file. A store may get them at any
+    /// time, because nothing reads a credit before a header counts it. Returns `false` if `goes_on` has stopped it.
+    ///
+    /// # Errors
+    /// [`ImportError::File`] and [`ImportError::Store`].
+    pub fn store_bulk(&self, store: &Store, goes_on: &dyn Fn() -> bool) -> Result<bool, ImportError> {
+        let mut reader = Reader::open(&self.file)?;
+        for (outbox, at) in &self.outboxes {
+            reader.seek(*at)?;
+            while let Some(Part::Parcels(stretch)) = reader.part()? {
+                let row = |parcel| archive::put_parcel(Column::Outbox, outbox.destination, parcel);
+                if !store.commit_in_parts(&mut stretch.0.iter().map(row), goes_on)? {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(store.commit_in_parts(&mut self.ledger.bulk(), goes_on)?)
     }
 
     /// The rows that go into one set with [`ShardLedger::replacing`], in the store of replica `me`, whose newest cut was that of `before`.
     #[must_use]
     pub fn writes(&self, me: ReplicaIndex, before: Epoch) -> Vec<Write> {
-        let opening = &self.head.opening;
-        let mut writes = adopt::cut(me, before, &opening.certified, &opening.links, &self.head.decision);
-        let credits = self.unconsumed.iter().flat_map(Unconsumed::writes);
-        writes.extend(credits.filter(|write| write.column != Column::Outbox));
+        let mut writes = adopt::cut(me, before, &self.head.opening.certified, &self.head.decision);
+        writes.extend(self.outboxes.iter().flat_map(|(outbox, _)| outbox.writes()));
         writes.extend(self.hand_overs.iter().map(archive::put_hand_over));
         writes
     }
@@ -90,22 +106,23 @@ impl ShardState {
         let succession = Succession::verify(committee.clone(), &hand_overs, checker);
         let succession = succession.map_err(|error| ImportError::HandOver(file.to_owned(), error))?;
         head.verify(&succession, checker).map_err(refused)?;
-        let (mut assembly, mut unconsumed) = (Assembly::new(head), Vec::new());
+        let (mut assembly, mut outboxes, mut backlog) = (Assembly::new(head), Vec::new(), None::<Backlog>);
         loop {
             let count = reader.count();
             let torn = FileError::Torn { file: file.to_owned(), bytes: reader.at() };
             match reader.part()?.ok_or(torn)? {
-                Part::Chunk(chunk) => assembly.take(&chunk).map_err(refused)?,
-                Part::Unconsumed(credits) => {
-                    credits.verify(assembly.coverage().head(), &succession, checker).map_err(refused)?;
-                    unconsumed.push(*credits);
+                Part::Chunk(chunk) if backlog.is_none() => assembly.take(&chunk).map_err(refused)?,
+                Part::Outbox(outbox) if outboxes.len() < MAX_SOURCES => {
+                    backlog = Some(outbox.verify(assembly.coverage().head(), &succession, checker).map_err(refused)?);
+                    outboxes.push((*outbox, reader.at()));
                 }
+                Part::Parcels(stretch) => backlog.as_mut().ok_or_else(order)?.take(&stretch).map_err(refused)?,
                 Part::End(before) if before == count && reader.part()?.is_none() => break,
-                Part::End(_) | Part::Head(_) | Part::HandOver(_) => return Err(order()),
+                _ => return Err(order()),
             }
         }
         let fee_account = network.fee_account(assembly.coverage().head().opening.certified.header.shard);
         let (head, ledger) = assembly.finish(network.limits, fee_account).map_err(refused)?;
-        Ok(ShardState { head, ledger, unconsumed, hand_overs })
+        Ok(ShardState { head, ledger, outboxes, file: file.to_owned(), hand_overs })
     }
 }

@@ -2,9 +2,9 @@
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_gossip::{Bytes, RESPONSE_BYTES_MAX};
-use smt_ledger::snapshot::{Head, StateChunk, Tree};
+use smt_ledger::snapshot::{Head, Outbox, StateChunk, Tree};
 use smt_trie::{KeyPath, PATH_BYTES};
-use smt_types::credit::{Channel, CreditBundle};
+use smt_types::credit::Stretch;
 use smt_types::message::{self, Message};
 use smt_types::{Canonical, Epoch, ShardAddress};
 
@@ -25,10 +25,12 @@ pub enum Ask {
     Head(Epoch),
     /// Accounts or objects of the held cut around a path. Answer: `Chunk`.
     Chunk(Epoch, Tree, [u8; PATH_BYTES]),
-    /// Credits to another shard, from this number on or from the first unconsumed one. Answer: `Outbox`.
-    Outbox(ShardAddress, Option<u64>),
+    /// What has this shard consumed of your outbox, and which is your newest header that lists it? Answer: `Outbox`.
+    Outbox(ShardAddress),
     /// From followers: a replica's query after an absence. Answer: `Messages`.
     Follow(message::Ask),
+    /// The last of the credits to a shard from the first number up to the second. Answer: `Parcels`.
+    Parcels(ShardAddress, u64, u64),
 }
 
 /// A replica's progress and what it offers.
@@ -51,12 +53,14 @@ pub enum Answer {
     Head(Box<Head>),
     /// To `Chunk`.
     Chunk(StateChunk),
-    /// To `Outbox`: the link as far as its destination is known to have consumed it, and credits if there are any.
-    Outbox(Channel, Option<Box<CreditBundle>>),
+    /// To `Outbox`.
+    Outbox(Box<Outbox>),
     /// To `Follow`: messages as a replica would get them.
     Messages(Vec<Message>),
     /// The requested data does not exist, or no longer.
     Gone,
+    /// To `Parcels`.
+    Parcels(Stretch),
 }
 
 impl Ask {
@@ -100,7 +104,7 @@ mod tests {
     fn questions_are_told_from_calls_and_read_whole() {
         let path = KeyPath::new(&[7; 32]);
         let root = ShardAddress::ROOT;
-        for ask in [Ask::Standing, Ask::chunk(Epoch(9), Tree::Objects, &path), Ask::Outbox(root, Some(u64::MAX))] {
+        for ask in [Ask::Standing, Ask::chunk(Epoch(9), Tree::Objects, &path), Ask::Parcels(root, 0, u64::MAX)] {
             let bytes = ask.encode();
             assert!(bytes.len() <= ASK_BYTES_MAX);
             assert_eq!(Ask::decode(&bytes), Some(ask));

@@ -161,7 +161,8 @@ impl Book {
         }
         let why = if amount.0 > own_left {
             let (name, Taken { amount, payments }) = (network_name(network), taken);
-            format!("{name} has had {amount} in {payments} payment(s), and gets at most {max} in {payments_max} a day")
+            let noun = if payments == 1 { "payment" } else { "payments" };
+            format!("{name} has had {amount} in {payments} {noun}, and gets at most {max} in {payments_max} a day")
         } else {
             "the faucet has reached today's limit for all clients together".to_owned()
         };

@@ -78,6 +78,7 @@ async fn measure_core(node: &Node) -> Option<CoreSample> {
             pooled: replica.pooled(),
             committee_since: replica.committee().since().0,
             approvals: reports.map(|(seat, (_, all))| (format!("{shard}/{seat}"), all.len())).collect(),
+            outboxes: replica.unacknowledged().map(|(peer, credits)| (peer.to_string(), credits)).collect(),
             ..CoreSample::default()
         }
     });

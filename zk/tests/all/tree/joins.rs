@@ -14,11 +14,14 @@ use smt_zk::{Join, Statement, StatementError, Step};
 
 const FUNDS: u64 = 1000;
 
-/// 81 shards. Shard 3 has received 10 units from shard 80, and 4 more are in flight to shard 4.
+/// 81 shards. Shard 80 has paid 10 units to shard 3, which has received them by way of shard 26. The 4 units that it has paid to shard 4 since
+/// are in flight to that relay.
 fn paid() -> Network {
     let mut network = Network::new(4, 3, FUNDS);
-    network.cut(80, &[(3, 10), (4, 4)], &[]);
-    network.cut(3, &[(30, 1)], &[80]);
+    network.cut(80, &[(3, 10)], &[]);
+    network.cut(26, &[], &[80]);
+    network.cut(80, &[(4, 4)], &[]);
+    network.cut(3, &[(30, 1)], &[26]);
     network
 }
 
@@ -35,11 +38,12 @@ fn top_with(network: &Network, step: &Step) -> Outcome {
 #[test]
 fn one_changed_triangle_of_nine_takes_one_step_and_two_joins() {
     let mut network = Network::new(5, 3, FUNDS);
-    for (from, to) in [(0, 1), (2, 26), (5, 80), (7, 242)] {
-        network.cut(from, &[(to, 10), (100, 1)], &[]);
-        network.cut(to, &[], &[from]);
+    // The last credit stays in flight after its first relay.
+    for route in [&[0, 1][..], &[2, 26], &[5, 59, 80], &[7, 169, 223, 242]] {
+        network.cut(route[0], &[(route[route.len() - 1], 10), (100, 1)], &[]);
+        route.windows(2).take(2).for_each(|hop| drop(network.cut(hop[1], &[], &hop[..1])));
     }
-    network.cut(200, &[(3, 4)], &[]);
+    network.cut(165, &[(3, 4)], &[]);
     let (before, mut nine) = (network.first_steps().remove(0), first_proofs(&network));
     let mut three: Vec<_> = nine.chunks(3).map(|children| join(&network, children).unwrap()).collect();
     assert!(convinces(&network, &join(&network, &three).unwrap()));
@@ -50,14 +54,14 @@ fn one_changed_triangle_of_nine_takes_one_step_and_two_joins() {
         three[0] = join(network, &nine[..3]).unwrap();
         join(network, &three)
     };
-    network.cut(3, &[], &[200]);
+    network.cut(3, &[], &[165]);
     let top = prove_again(&network).unwrap();
     assert!(convinces(&network, &top));
     assert_eq!(top.claim, network.proof().claim);
 
     // Now it receives more than the kept proof of the sender has sent.
-    network.cut(200, &[(3, 1)], &[]);
-    network.cut(3, &[], &[200]);
+    network.cut(165, &[(3, 1)], &[]);
+    network.cut(3, &[], &[165]);
     assert_eq!(prove_again(&network), Err(ClaimError::Early.into()));
 }
 

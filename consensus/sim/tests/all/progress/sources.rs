@@ -22,19 +22,10 @@ fn credit(lab: &Lab, number: u8, payee: usize, amount: u64) -> Credit {
     )
 }
 
-/// Signs a header of `epoch` over `credits`, and gives it to these seats of the second shard.
+/// Signs a header of `epoch` over `credits`, each in a parcel of its own, and gives it to these seats of the second shard.
 fn give(lab: &mut Lab, epoch: u64, credits: &[Credit], seats: &[usize]) {
     let (replicas, destination) = (lab.shape.replicas, lab.shape.shards[1]);
-    let sent = credits.iter().fold(Channel::default(), |channel, credit| channel.extend(credit).unwrap());
-    let changes =
-        LinkChanges(Bounded::truncated(vec![LinkChange { peer: destination, sent, received: Channel::default() }]));
-    let mut header = lab.shape.network.genesis_headers[0].clone();
-    (header.epoch, header.links, header.dense.time_us) = (Epoch(epoch), changes.digest(), lab.now);
-    let signers = (0..lab.shape.network.committees[0].quorum() as u8)
-        .map(|n| header.sign(ReplicaIndex(n), &StandIn::new(n.into())));
-    let signatures = Bounded::truncated(signers.collect());
-    let header = CertifiedHeader { header, changes, signatures };
-    let bundle = CreditBundle { header, destination, first: 0, credits: Bounded::truncated(credits.to_vec()) };
+    let bundle = forge::bundle(lab, Epoch(epoch), destination, forge::one_by_one(credits));
     seats.iter().for_each(|seat| lab.hand(0, replicas + seat, Message::Credits(Box::new(bundle.clone()))));
 }
 

@@ -1,0 +1,314 @@
+//! The credits that have come from one source and are not consumed yet.
+//!
+//! All of them are in the store, however many they are. Memory holds only those that the next cut can consume.
+//!
+//! | credits | where | how they get there |
+//! | --- | --- | --- |
+//! | from the cursor up to a cut's share | `held`, and the store | read forwards from the store, checking that each parcel continues the last |
+//! | from there up to the last entry of `headers` | the store | a walk has ended |
+//! | from the point of `walk` up to its header | the store | verified backwards from that header |
+//! | up to a point that a cut names and that is not held | `fetched` | verified backwards from that point |
+
+use crate::archive;
+use crate::clocks::Stamp;
+use crate::context::Cx;
+use crate::effect::Event;
+use crate::planted::{Bug, planted};
+use crate::ports::Column;
+use smt_types::credit::{Channel, Descent, MAX_PARCEL_CREDITS, Parcel, Stretch};
+use smt_types::header::CertifiedHeader;
+use smt_types::message::{Ask, Message, NodeId};
+use smt_types::report::SourceCount;
+use smt_types::{Canonical, Epoch, ShardAddress};
+use std::collections::{BTreeMap, VecDeque};
+
+/// Most headers of a source whose stamps are remembered. Beyond that, the newest one replaces the one before, whose credits it proves too.
+const HEADERS_MAX: usize = 1024;
+
+/// How long the peer that has sent one stretch has for the next before others are asked, in microseconds.
+const NEXT_STRETCH_US: u64 = 1_000_000;
+
+/// What matters here of a header of the source.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Proof {
+    pub(super) epoch: Epoch,
+    pub(super) stamp: Stamp,
+}
+
+impl Proof {
+    fn of(CertifiedHeader { header, .. }: &CertifiedHeader) -> Proof {
+        Proof { epoch: header.epoch, stamp: Stamp::new(header.lamport, header.dense) }
+    }
+}
+
+/// The fetching of a chain from its end backwards.
+#[derive(Clone, Debug)]
+struct Walk {
+    /// The count at the end of the chain.
+    end: u64,
+    descent: Descent,
+    /// Until this time, a peer is expected to send the next stretch.
+    awaited_until: u64,
+}
+
+impl Walk {
+    fn new(descent: Descent) -> Walk {
+        Walk { end: descent.count, descent, awaited_until: 0 }
+    }
+
+    /// The request for the next stretch, unless the walk has reached credit number `first`.
+    fn ask(&self, source: ShardAddress, first: u64) -> Option<Ask> {
+        (self.descent.count > first).then_some(Ask::Chain { source, first, count: self.descent.count })
+    }
+
+    /// Requests the next stretch from the peer that has sent the last one.
+    fn continue_with(&mut self, cx: &mut Cx<'_>, peer: NodeId, source: ShardAddress, first: u64) {
+        if let Some(ask) = self.ask(source, first) {
+            self.awaited_until = cx.now.saturating_add(NEXT_STRETCH_US);
+            cx.send(peer, Message::Ask(ask));
+        }
+    }
+}
+
+/// The credits up to a point that the cut under way names, as far as they have been fetched.
+#[derive(Clone, Debug)]
+struct Fetched {
+    point: SourceCount,
+    walk: Walk,
+    parcels: VecDeque<Parcel>,
+}
+
+/// What is known of one source's outbox for this shard.
+#[derive(Clone, Debug)]
+pub(super) struct Inbox {
+    source: ShardAddress,
+    /// The channel at the newest cut.
+    cursor: Channel,
+    held: VecDeque<Parcel>,
+    /// The headers whose credits are all stored, by the count of their outboxes.
+    headers: BTreeMap<u64, Proof>,
+    walk: Option<(Walk, Proof)>,
+    /// The outbox of the newest header that still waits for its walk.
+    next: Option<(Channel, Proof)>,
+    fetched: Option<Fetched>,
+    /// When the walk has last stored parcels.
+    stored_at: u64,
+}
+
+impl Inbox {
+    /// Reads the inbox of an adjacent shard from the store. A walk that was under way begins again.
+    pub(super) fn restore(cx: &mut Cx<'_>, source: ShardAddress) -> Inbox {
+        let (cursor, held, mut headers) = (cx.ledger.cursor(source), VecDeque::new(), BTreeMap::new());
+        let row = cx.reader.get(Column::InboxTip, &archive::shard_key(source));
+        let stored = row.and_then(|row| <(u64, Epoch)>::from_bytes(&row, row.len()).ok());
+        if let Some((count, epoch)) = stored.filter(|(count, _)| *count > cursor.count) {
+            let header = archive::header(cx.reader, source, epoch);
+            headers.insert(count, header.as_ref().map_or(Proof { epoch, ..Proof::default() }, Proof::of));
+        }
+        let mut inbox = Inbox { source, cursor, held, headers, walk: None, next: None, fetched: None, stored_at: 0 };
+        inbox.fill(cx, &[]);
+        inbox
+    }
+
+    pub(super) fn cursor(&self) -> Channel {
+        self.cursor
+    }
+
+    /// The parcels that the next cut can consume, oldest first.
+    pub(super) fn held(&self) -> impl Iterator<Item = &Parcel> {
+        self.held.iter()
+    }
+
+    /// The count up to which all credits are consumed or stored.
+    pub(super) fn stored(&self) -> u64 {
+        self.headers.last_key_value().map_or(0, |(count, _)| *count).max(self.tip().count)
+    }
+
+    /// The channel after the last parcel that is held.
+    fn tip(&self) -> Channel {
+        self.held.back().map_or(self.cursor, Parcel::after)
+    }
+
+    /// The first header here that proves all credits up to `count`.
+    pub(super) fn header_over(&self, count: u64) -> Option<Proof> {
+        self.headers.range(count..).next().map(|(_, proof)| *proof)
+    }
+
+    /// The highest count that is proven by a header whose stamp is acceptable.
+    pub(super) fn proven(&self, is_acceptable: impl Fn(Stamp) -> bool) -> Option<u64> {
+        self.headers.iter().rfind(|(_, proof)| is_acceptable(proof.stamp)).map(|(count, _)| *count)
+    }
+
+    /// Whether the credits up to a named point are held.
+    pub(super) fn holds(&self, point: &SourceCount) -> bool {
+        let found = self.held.binary_search_by_key(&point.count, |parcel| parcel.after().count).ok();
+        let last = found.and_then(|index| self.held.get(index));
+        last.is_some_and(|last| last.after().chain == point.chain || planted(Bug::CountCreditsOnly))
+    }
+
+    /// The parcels from the cursor up to a named point, whether they are held or were fetched for it.
+    pub(super) fn up_to(&self, point: &SourceCount) -> Option<impl Iterator<Item = &Parcel>> {
+        let is_complete = |fetched: &&Fetched| fetched.point == *point && fetched.walk.descent == self.cursor.into();
+        let parcels = if self.holds(point) { &self.held } else { &self.fetched.as_ref().filter(is_complete)?.parcels };
+        let count = point.count;
+        Some(parcels.iter().take_while(move |parcel| parcel.after().count <= count))
+    }
+
+    /// Notes that a certified header of the source has this `outbox` for this shard.
+    pub(super) fn on_header(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader, outbox: Channel) {
+        if self.next.is_none_or(|(known, _)| known.count < outbox.count) {
+            self.next = Some((outbox, Proof::of(certified)));
+        }
+        self.advance(cx, &[]);
+    }
+
+    /// Stores the parcels of a stretch that continue the walk. Returns whether there were any.
+    pub(super) fn take(&mut self, cx: &mut Cx<'_>, from: NodeId, stretch: &Stretch) -> bool {
+        let mut has_taken = false;
+        // One stretch may hold the credits of several headers.
+        loop {
+            let stored = self.stored();
+            let Some(parcels) = self.walk.as_mut().and_then(|(walk, _)| walk.descent.take(stretch, stored)) else {
+                break;
+            };
+            if parcels.first().is_some_and(|parcel| parcel.before().count < stored) || !self.are_fit(cx, parcels) {
+                // The source is beyond its fault bound. Its credits stop here, before any cut of ours could name them.
+                self.walk = None;
+                self.advance(cx, &[]);
+            } else {
+                self.store(cx, parcels);
+                (has_taken, self.stored_at) = (true, cx.now);
+                self.advance(cx, parcels);
+            }
+        }
+        let stored = self.stored();
+        if let Some((walk, _)) = self.walk.as_mut().filter(|_| has_taken) {
+            walk.continue_with(cx, from, self.source, stored);
+        }
+        has_taken
+    }
+
+    /// Keeps the parcels of a stretch that lead to a point which an honest replica has verified. Returns whether there were any.
+    pub(super) fn take_vouched(
+        &mut self,
+        cx: &mut Cx<'_>,
+        from: NodeId,
+        stretch: &Stretch,
+        point: SourceCount,
+    ) -> bool {
+        self.fetched.take_if(|fetched| fetched.point != point);
+        let new = || Fetched { point, walk: Walk::new(point.into()), parcels: VecDeque::new() };
+        let fetched = self.fetched.get_or_insert_with(new);
+        let Some(parcels) = fetched.walk.descent.take(stretch, self.cursor.count) else { return false };
+        parcels.iter().rev().for_each(|parcel| fetched.parcels.push_front(parcel.clone()));
+        fetched.walk.continue_with(cx, from, self.source, self.cursor.count);
+        true
+    }
+
+    /// The request that continues the walk, unless there is none or a peer is about to answer.
+    pub(super) fn missing(&self, now: u64) -> Option<Ask> {
+        let (walk, _) = self.walk.as_ref().filter(|(walk, _)| now >= walk.awaited_until)?;
+        walk.ask(self.source, self.stored())
+    }
+
+    /// The same for the credits up to a point that is vouched for.
+    pub(super) fn missing_vouched(&self, now: u64, point: SourceCount) -> Option<Ask> {
+        let fetched = self.fetched.as_ref().filter(|fetched| fetched.point == point);
+        let walk = fetched.map_or_else(|| Walk::new(point.into()), |fetched| fetched.walk.clone());
+        walk.ask(self.source, self.cursor.count).filter(|_| now >= walk.awaited_until)
+    }
+
+    /// Whether a header here proves the credits up to `count`, although they may not have come yet.
+    pub(super) fn expects(&self, count: u64) -> bool {
+        let walked = self.walk.iter().map(|(walk, _)| walk.end);
+        walked.chain(self.next.map(|(outbox, _)| outbox.count)).chain([self.stored()]).any(|known| known >= count)
+    }
+
+    /// Called once the ledger has executed a cut, which has consumed the credits up to `point`, if any.
+    pub(super) fn consume(&mut self, cx: &mut Cx<'_>, point: Option<&SourceCount>) {
+        let fetched = self.fetched.take();
+        if let Some(point) = point.filter(|_| !planted(Bug::CreditTwice)) {
+            if self.holds(point) {
+                self.held.retain(|parcel| parcel.after().count > point.count);
+            } else {
+                // What is held is the beginning of the cut's chain, or another chain of a dishonest source.
+                self.held.clear();
+                self.store(cx, fetched.map(|fetched| fetched.parcels).unwrap_or_default().make_contiguous());
+            }
+            self.cursor = cx.ledger.cursor(self.source);
+            self.headers.retain(|count, _| *count > point.count);
+        }
+        // The reader does not show what this very step has stored. The next header or cut reads on instead.
+        if self.stored_at != cx.now {
+            self.advance(cx, &[]);
+        }
+    }
+
+    /// Whether an honest source could have sent these credits here.
+    fn are_fit(&self, cx: &Cx<'_>, parcels: &[Parcel]) -> bool {
+        let (routes, here) = (cx.id.network.routes, cx.me().shard);
+        let mut credits = parcels.iter().flat_map(Parcel::credits);
+        credits.all(|credit| routes.carries(self.source, here, credit) && credit.is_well_formed())
+    }
+
+    /// Writes consecutive parcels, and deletes those of any other chain that end among them.
+    fn store(&self, cx: &mut Cx<'_>, parcels: &[Parcel]) {
+        let (Some(first), Some(last)) = (parcels.first(), parcels.last()) else { return };
+        let end = archive::shard_number_key(self.source, last.after().count);
+        let mut from = archive::shard_number_key(self.source, first.before().count);
+        while let Some((key, _)) = cx.reader.range(Column::Inbox, &archive::shard_key(self.source), &from, 1).pop()
+            && key < end
+        {
+            from = [key.as_slice(), &[0]].concat();
+            cx.write(archive::delete(Column::Inbox, key));
+        }
+        parcels.iter().for_each(|parcel| cx.write(archive::put_parcel(Column::Inbox, self.source, parcel)));
+    }
+
+    /// Ends a walk that has reached the stored credits, and begins the next one. The reader does not show the parcels `just_stored` yet.
+    fn advance(&mut self, cx: &mut Cx<'_>, just_stored: &[Parcel]) {
+        let stored = self.stored();
+        if let Some((walk, proof)) = self.walk.take_if(|(walk, _)| walk.descent.count <= stored)
+            && walk.end > stored
+        {
+            if self.headers.len() >= HEADERS_MAX {
+                self.headers.pop_last();
+            }
+            self.headers.insert(walk.end, proof);
+            cx.write(archive::put(Column::InboxTip, archive::shard_key(self.source), &(walk.end, proof.epoch)));
+        }
+        self.fill(cx, just_stored);
+        if self.walk.is_none()
+            && let Some((outbox, proof)) = self.next.take()
+            && outbox.count > self.stored()
+        {
+            self.walk = Some((Walk::new(outbox.into()), proof));
+            cx.ask_soon();
+        }
+    }
+
+    /// Holds further stored parcels, up to any point that the next cut may name.
+    fn fill(&mut self, cx: &mut Cx<'_>, just_stored: &[Parcel]) {
+        let most = super::share(cx, self.source).saturating_add(MAX_PARCEL_CREDITS as u64);
+        let (end, here) = (self.stored().min(self.cursor.count.saturating_add(most)), cx.me().shard);
+        let (prefix, from) =
+            (archive::shard_key(self.source), archive::shard_number_key(self.source, self.tip().count));
+        let mut rows = archive::rows(cx.reader, Column::Inbox, &prefix, &from);
+        while self.tip().count < end {
+            let tip = self.tip();
+            let recent = just_stored.get(just_stored.partition_point(|parcel| parcel.after().count <= tip.count));
+            let parcel = recent.filter(|parcel| parcel.before().count <= tip.count).cloned().or_else(|| {
+                let (_, row) = rows.find(|(key, _)| archive::number_of(key) >= Some(tip.count))?;
+                Parcel::from_bytes(&row, row.len()).ok()
+            });
+            let Some(parcel) = parcel.filter(|parcel| parcel.before() == tip) else {
+                // The later headers are of another chain.
+                return self.headers.retain(|count, _| *count <= tip.count);
+            };
+            for credit in parcel.credits().iter().filter(|credit| credit.has_money() && here.contains(&credit.payee)) {
+                cx.event(Event::Incoming { id: credit.payment, payee: credit.payee, amount: credit.amount });
+            }
+            self.held.push_back(parcel);
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! Which way a credit takes from its payer's shard to its payee's.
+//!
+//! A *district* is a triangle of 27 shards, or the whole of a smaller network. Two shards are *adjacent* if they are in one district, or if
+//! their words differ in one trit.
+//!
+//! Only adjacent shards exchange credits. A credit's *route* corrects the trits above the district one by one, the highest first, and then goes
+//! straight to the payee's shard. From `0.0.0.0.0` to `2.1.1.1.1`, that is by way of `2.0.0.0.0` and `2.1.0.0.0`. The route depends only on
+//! the shards of payer and payee, so the credits between two accounts keep their order.
+
+use smt_types::ShardAddress;
+use smt_types::credit::Credit;
+
+/// Levels of a district.
+pub const DISTRICT_LEVELS: u8 = 3;
+
+/// The routes of a network's credits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Routes {
+    /// The levels of a triangle within which credits go straight. Only tests choose fewer than [`DISTRICT_LEVELS`], to get long routes in
+    /// a small network.
+    pub district_levels: u8,
+}
+
+impl Routes {
+    /// The routes of every real network.
+    pub const STANDARD: Routes = Routes { district_levels: DISTRICT_LEVELS };
+
+    /// The district of a shard.
+    #[must_use]
+    pub fn district(self, shard: ShardAddress) -> ShardAddress {
+        shard.prefix(shard.level().saturating_sub(self.district_levels)).unwrap_or(ShardAddress::ROOT)
+    }
+
+    /// The shards with which `shard` has channels, those of its district first.
+    pub fn adjacent(self, shard: ShardAddress) -> impl Iterator<Item = ShardAddress> {
+        let changed = move |at: u8, trit: u8| {
+            (0..shard.level())
+                .try_fold(ShardAddress::ROOT, |word, i| word.child(if i == at { trit } else { shard.trit(i)? }))
+        };
+        let district = self.district(shard);
+        let outside = (0..district.level()).flat_map(move |at| (0..3).filter_map(move |trit| changed(at, trit)));
+        district.shards(shard.level()).chain(outside).filter(move |other| *other != shard)
+    }
+
+    /// Whether two shards have channels with each other.
+    #[must_use]
+    pub fn are_adjacent(self, one: ShardAddress, other: ShardAddress) -> bool {
+        one.level() == other.level() && one != other && self.next(one, other) == other
+    }
+
+    /// The shard to which `here` sends a credit whose payee lives in shard `home`. That is `here` itself if the credit has arrived.
+    #[must_use]
+    pub fn next(self, here: ShardAddress, home: ShardAddress) -> ShardAddress {
+        match self.first_wrong_trit(here, home) {
+            Some(at) => spliced(home, at.saturating_add(1), here),
+            None => home,
+        }
+    }
+
+    /// Whether the hop from `source` to `destination` lies on the route of a credit.
+    #[must_use]
+    pub fn carries(self, source: ShardAddress, destination: ShardAddress, credit: &Credit) -> bool {
+        let [start, home] = [credit.payer, credit.payee].map(|address| address.shard(source.level()));
+        let corrected = self.first_wrong_trit(source, home).unwrap_or(self.district(source).level());
+        source != destination && source == spliced(home, corrected, start) && self.next(source, home) == destination
+    }
+
+    /// The part of `total` credits that falls to the channel from `source` to `destination`, at least one. All channels of the destination
+    /// divide the total in proportion to their traffic with random payees: one that enters its district carries as much as a third of the
+    /// district's inner channels together.
+    #[must_use]
+    pub fn share(self, source: ShardAddress, destination: ShardAddress, total: u64) -> u64 {
+        let district = self.district(destination);
+        let inner = u64::from(ShardAddress::count(destination.level().saturating_sub(district.level())));
+        let outer_weight = inner / 3;
+        let weights = outer_weight.saturating_mul(district.level().into()).saturating_mul(2).saturating_add(inner);
+        let weight = if self.district(source) == district { 1 } else { outer_weight };
+        total.saturating_mul(weight).checked_div(weights.saturating_sub(1)).unwrap_or(0).max(1)
+    }
+
+    /// The highest trit above the district in which two shards differ.
+    fn first_wrong_trit(self, here: ShardAddress, home: ShardAddress) -> Option<u8> {
+        (0..here.level().saturating_sub(self.district_levels)).find(|at| here.trit(*at) != home.trit(*at))
+    }
+}
+
+/// The shard whose word has the first `length` trits of `head`, and the others of `tail`.
+fn spliced(head: ShardAddress, length: u8, tail: ShardAddress) -> ShardAddress {
+    let size = ShardAddress::count(tail.level().saturating_sub(length));
+    let offset = |shard: ShardAddress| shard.index().checked_rem(size).unwrap_or(0);
+    let index = head.index().saturating_sub(offset(head)).saturating_add(offset(tail));
+    ShardAddress::new(tail.level(), index).unwrap_or(tail)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn route(routes: Routes, start: ShardAddress, home: ShardAddress) -> Vec<ShardAddress> {
+        std::iter::successors(Some(start), |here| (*here != home).then(|| routes.next(*here, home))).collect()
+    }
+
+    #[test]
+    fn a_route_corrects_the_highest_trit_first_and_has_at_most_seven_hops() {
+        let shard = |word: &str| word.parse::<ShardAddress>().unwrap();
+        let words = ["0.0.0.0.0", "2.0.0.0.0", "2.1.0.0.0", "2.1.1.1.1"].map(shard);
+        assert_eq!(route(Routes::STANDARD, words[0], words[3]), words);
+        let (home, mut longest) = (ShardAddress::new(9, 12_345).unwrap(), 0);
+        for start in ShardAddress::all(9).step_by(7) {
+            let route = route(Routes::STANDARD, start, home);
+            assert!(
+                route.windows(2).all(|hop| Routes::STANDARD.adjacent(hop[0]).any(|next| next == hop[1])),
+                "{route:?}"
+            );
+            longest = longest.max(route.len() - 1);
+        }
+        assert_eq!(longest, 7);
+    }
+
+    #[test]
+    fn a_channel_carries_exactly_the_credits_whose_route_it_lies_on() {
+        use smt_types::{Address, Amount, Domain, Epoch, hash};
+        let addresses = (0u32..).map(|seed| Address(hash::hash_of(Domain::Payment, &seed).0));
+        let accounts = ShardAddress::first_of_each(3, addresses.map(|address| (address, address)));
+        for routes in [1, 2, 3].map(|district_levels| Routes { district_levels }) {
+            let pairs = || ShardAddress::all(3).flat_map(|one| ShardAddress::all(3).map(move |other| (one, other)));
+            for (start, home) in pairs() {
+                assert_eq!(routes.are_adjacent(start, home), routes.adjacent(start).any(|other| other == home));
+                let [payer, payee] = [start, home].map(|shard| accounts[shard.index() as usize]);
+                let credit = Credit { payee, ..Credit::of_fees(payer, Epoch(0), Amount(1)) };
+                let route = route(routes, start, home);
+                for (source, destination) in pairs() {
+                    let is_hop = route.windows(2).any(|hop| hop == [source, destination]);
+                    assert_eq!(routes.carries(source, destination, &credit), is_hop, "{route:?}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn the_shares_of_a_shards_channels_add_up_to_the_total() {
+        for level in 1..=9 {
+            let here = ShardAddress::new(level, 1).unwrap();
+            let sum: u64 =
+                Routes::STANDARD.adjacent(here).map(|source| Routes::STANDARD.share(source, here, 262_144)).sum();
+            assert!((262_144 - 38..=262_144).contains(&sum), "{sum} at level {level}");
+        }
+    }
+}
