@@ -129,6 +129,9 @@ fn a_command_goes_on_when_its_endpoint_fails_and_signs_only_once() {
         // These have one payer, so they take turns.
         for fault in faults {
             assert!(is_one(run(&send, "smt_submitTransaction", fault), "payment"), "{fault:?}");
+            // The next wallet would turn to the other endpoint early if the first could not prove the account's next seq yet.
+            let first = &local.net.endpoints[0];
+            first.wait_epoch(first.info().unwrap().epoch.0 + 3);
         }
     });
 }
