@@ -28,7 +28,7 @@ That takes about twenty minutes on two idle cores, and 12 GB of memory.
 
 With --relays, the same network runs, and the script checks that
 
-1. payments between random shards arrive, and afterwards every replica is connected only to its partners;
+1. payments between random shards arrive, and no replica dials beyond its partners for them;
 2. a global proof is made and verified for a cut in which a relay has passed money on that has not arrived.
 """
 
@@ -231,37 +231,39 @@ def relays(options, folder):
     network, provers = Network(folder / "state", None, *shape(options)), []
     try:
         network.wait_for_whole_cut()
+        # A replica that has started before a partner has looked for its address at other shards.
+        at_start = strangers(network)
         # Each request goes to the shard that answers it, because a forwarded one would make its node dial.
-        urls, others = ({at["shard"]: at["url"] for at in network.about["rpc"] if at["replica"] == index} for index in (0, 1))
-        # The faucet of each shard's first replica pays, and that of the second is paid.
-        payees = {shard: ask(url, "smt_nodeInfo")["faucet"]["address"] for shard, url in others.items()}
+        urls = {endpoint["shard"]: endpoint["url"] for endpoint in network.about["rpc"]}
+        keys = {key["shard"]: key for key in network.about["keys"]}
 
         def pay(source, target, amount):
-            assert ask(urls[source], "smt_faucet", address=payees[target], amount=str(amount), wait="final", timeout_ms=60_000), source
+            wallet = ["wallet", "--json", "--wallet-dir", folder / "wallet", "--rpc", urls[source]]
+            smt(*wallet, "send", "--key-file", key_file(folder, keys[source]), "--to", keys[target]["address"], "--amount", amount, "--timeout", 120)
 
         def balance(shard):
-            return int(ask(urls[shard], "smt_getAccount", address=payees[shard])["balance"])
+            return int(ask(urls[shard], "smt_getAccount", address=keys[shard]["address"])["balance"])
 
         # Only these payments are large enough to show in a sum, and they reach their shard by way of 1.0.0.0.
-        marked, large = "1.2.2.2", 100_000
-        wanted, draw = {shard: balance(shard) for shard in payees if shard != marked}, random.Random(73)
-        pairs = [(source, draw.choice(sorted(wanted))) for source in sorted(urls)]
+        rich, marked, large = "0.0.0.0", "1.2.2.2", 100_000
+        wanted, draw = {shard: balance(shard) for shard in sorted(keys) if shard not in (rich, marked)}, random.Random(73)
+        pairs = [(source, draw.choice([other for other in wanted if other != source])) for source in wanted]
         for source, target in pairs:
             pay(source, target, amount := draw.randint(1, 100))
+            wanted[source] -= amount
             wanted[target] += amount
         relayed = sum(source[0] != target[0] and source[1:] != target[1:] for source, target in pairs)
-        say(f"each shard has paid a random one; {relayed} of the {len(pairs)} payments take two hops")
+        say(f"{len(pairs)} shards have each paid a random one, and {relayed} of these payments take two hops")
         assert relayed > len(pairs) / 2
 
         def meanwhile(look):
             """Also makes a large payment every few seconds, so that a relay has one in flight in every later cut."""
-            return lambda: time.sleep(4) or pay("0.0.0.0", marked, large) or look()
+            return lambda: time.sleep(4) or pay(rich, marked, large) or look()
 
         until("all payments have arrived", meanwhile(lambda: all(balance(shard) == amount for shard, amount in wanted.items())))
-        for endpoint in network.about["rpc"]:
-            connected = [peer for peer in ask(endpoint["url"], "smt_getPeers")["peers"] if peer["connected"]]
-            assert connected and all(is_partner(endpoint, peer) for peer in connected), (endpoint, connected)
-        say("all have arrived, and every replica is connected only to its partners")
+        dialled = strangers(network) - at_start
+        assert not dialled, dialled
+        say(f"all have arrived, and no replica has dialled beyond its partners; {len(at_start) // 2} such connections were left from the start")
 
         # Provers that start at the beginning of a round choose the same one.
         started_us = time.time() * 1e6
@@ -279,10 +281,18 @@ def relays(options, folder):
         kill(*provers, network)
 
 
-def is_partner(node, peer):
-    """Whether two replicas of 81 shards are in one committee, or have the same index in adjacent shards."""
-    ours, theirs = node["shard"], peer["shard"]
-    return ours == theirs or node["replica"] == peer["replica"] and (ours[0] == theirs[0] or ours[1:] == theirs[1:])
+def strangers(network):
+    """The connections among 81 shards that are not between partners: members of one committee, or of one index in adjacent shards."""
+    found = set()
+    for node in network.about["rpc"]:
+        peers = [(peer["shard"], peer["replica"]) for peer in ask(node["url"], "smt_getPeers")["peers"] if peer["connected"]]
+        assert peers, node
+        ours = node["shard"]
+        for theirs, index in peers:
+            is_adjacent = ours[0] == theirs[0] or ours[1:] == theirs[1:]
+            if ours != theirs and not (is_adjacent and index == node["replica"]):
+                found.add((ours, node["replica"], theirs, index))
+    return found
 
 
 def small(options, folder):
