@@ -32,11 +32,20 @@ const BATCH: u32 = 999;
 /// Payees in each of the two shards.
 const PAYEES: usize = 10_000;
 
+/// How long the idle replicas are measured.
+const IDLE: Duration = Duration::from_secs(3);
+
 /// How long the replicas get to index the last cut of a round.
 const INDEXING: Duration = Duration::from_millis(1_500);
 
-/// The most that a payment may cost if two thirds of all cross, and the most that a further hop may cost, over a payment that stays.
-const BOUNDS: [f64; 2] = [1.10, 0.03];
+/// The share of payments that cross in every other round.
+const CROSSING: f64 = 2.0 / 3.0;
+
+/// The most that a payment may cost in such a round, over one that stays.
+const CROSSING_MAX: f64 = 1.10;
+
+/// The most that a further hop may cost, over a payment that stays.
+const HOP_MAX: f64 = 0.03;
 
 /// Flags of `smt-bench crossing`.
 #[derive(Clone, Debug, clap::Args)]
@@ -50,6 +59,28 @@ pub struct Options {
     /// The smt-node program [default: beside this one].
     #[arg(long, value_name = "FILE")]
     node: Option<PathBuf>,
+}
+
+/// What one pair of rounds has measured, in microseconds of a shard's three replicas.
+struct Costs {
+    /// A payment that stays in its shard.
+    local: f64,
+    /// What the payer's shard spends more on one that leaves.
+    payer: f64,
+    /// What the payee's shard spends on that.
+    payee: f64,
+    /// What the relay spends on it.
+    hop: f64,
+}
+
+impl Costs {
+    fn crossing_ratio(&self) -> f64 {
+        1.0 + CROSSING * (self.payer + self.payee) / self.local
+    }
+
+    fn hop_ratio(&self) -> f64 {
+        self.hop / self.local
+    }
 }
 
 /// The three shards, and what has been paid so far.
@@ -71,52 +102,37 @@ struct Route {
 pub fn run(options: &Options) -> Result<()> {
     let dir = tempfile::tempdir().context("making a directory")?;
     let mut route = Route::start(program(options.node.as_deref())?, dir.path())?;
-    let (payments, mut pairs) = (f64::from(options.batches) * f64::from(BATCH), Vec::new());
-    for pair in 0..=options.pairs {
-        let idle = route.cores(|| {
-            std::thread::sleep(Duration::from_secs(3));
-            Ok(())
-        })?;
-        let mut round = |crosses| {
-            let (cores, seconds) = route.round(options.batches, crosses)?;
-            let mut shards = cores.into_iter().zip(idle.0).map(|(busy, idle)| (busy - idle) * seconds * 1e6 / payments);
-            anyhow::Ok([(); 3].map(|()| shards.next().unwrap_or(0.0)))
-        };
-        let ([local, ..], [payers, relay, payees]) = (round(false)?, round(true)?);
-        // Two thirds of the payments have crossed.
-        let figures =
-            [local, (payers - local) * 1.5, payees * 1.5, relay * 1.5, (payers + payees) / local, relay * 1.5 / local];
+    let mut pairs = Vec::new();
+    for number in 0..=options.pairs {
+        let pair = route.pair(options.batches)?;
         eprintln!(
-            "pair {pair} of {}: {:.2} with crossing, {:.3} for a hop",
+            "pair {number} of {}: {:.2} with crossing, {:.3} for a hop",
             options.pairs,
-            (payers + payees) / local,
-            relay * 1.5 / local
+            pair.crossing_ratio(),
+            pair.hop_ratio()
         );
-        pairs.extend((pair > 0).then_some(figures));
+        pairs.extend((number > 0).then_some(pair));
     }
-    let spread = |column: usize| {
-        [0.5, 0.0, 0.999].map(|at| quantile(pairs.iter().filter_map(|pair| pair.get(column).copied()).collect(), at))
+    let spread = |of: fn(&Costs) -> f64| [0.5, 0.0, 0.999].map(|at| quantile(pairs.iter().map(of).collect(), at));
+    let print_time = |name: &str, of| {
+        let [median, least, most] = spread(of);
+        println!("  {name:38} {median:5.1} µs ({least:.1} to {most:.1})");
+    };
+    let print_ratio = |name: &str, of, bound: f64| {
+        let [median, least, most] = spread(of);
+        let verdict = if median <= bound { "held" } else { "MISSED" };
+        println!("  {name:38} {median:5.3} ({least:.3} to {most:.3}; bound {bound:.2}): {verdict}");
     };
     println!(
         "CPU time of a shard's three replicas in batches of {BATCH}: the median of {} pairs, and their range",
         options.pairs
     );
-    let costs = [
-        "a payment that stays",
-        "crossing, more for the payer's shard",
-        "crossing, for the payee's shard",
-        "a further hop",
-    ];
-    for (column, name) in costs.into_iter().enumerate() {
-        let [median, least, most] = spread(column);
-        println!("  {name:38} {median:5.1} µs ({least:.1} to {most:.1})");
-    }
-    let ratios = ["with two thirds crossing, over staying", "a further hop, over a payment"];
-    for ((column, name), bound) in (costs.len()..).zip(ratios).zip(BOUNDS) {
-        let [median, least, most] = spread(column);
-        let verdict = if median <= bound { "held" } else { "MISSED" };
-        println!("  {name:38} {median:5.3} ({least:.3} to {most:.3}; bound {bound:.2}): {verdict}");
-    }
+    print_time("a payment that stays", |costs| costs.local);
+    print_time("crossing, more for the payer's shard", |costs| costs.payer);
+    print_time("crossing, for the payee's shard", |costs| costs.payee);
+    print_time("a further hop", |costs| costs.hop);
+    print_ratio("with two thirds crossing, over staying", Costs::crossing_ratio, CROSSING_MAX);
+    print_ratio("a further hop, over a payment", Costs::hop_ratio, HOP_MAX);
     Ok(())
 }
 
@@ -139,6 +155,22 @@ impl Route {
         let addresses = (0u32..).map(|number| Address(hash::hash_of(Domain::DevelopmentSeed, &number).0));
         let payees = [from, to].map(|shard| addresses.clone().filter(|it| shard.contains(it)).take(PAYEES).collect());
         Ok(Route { processes, network, endpoints: [first, last], payers, payees, seq: 0 })
+    }
+
+    /// Measures the idle replicas, a round in which all payments stay, and one in which some cross.
+    fn pair(&mut self, batches: u16) -> Result<Costs> {
+        let (idle, _) = self.cores(|| {
+            std::thread::sleep(IDLE);
+            Ok(())
+        })?;
+        let payments = f64::from(batches) * f64::from(BATCH);
+        let mut us_per_payment = |crosses| {
+            let (mut cores, seconds) = self.round(batches, crosses)?;
+            cores.iter_mut().zip(idle).for_each(|(busy, idle)| *busy -= idle);
+            anyhow::Ok(cores.map(|cores| cores * seconds * 1e6 / payments))
+        };
+        let ([local, ..], [payers, relay, payees]) = (us_per_payment(false)?, us_per_payment(true)?);
+        Ok(Costs { local, payer: (payers - local) / CROSSING, payee: payees / CROSSING, hop: relay / CROSSING })
     }
 
     /// Makes a round of payments. Returns the cores that each shard has used until they were indexed, and for how many seconds.

@@ -284,7 +284,7 @@ fn asks() -> Vec<sync::Ask> {
         sync::Ask::Standing,
         sync::Ask::Hold(epoch),
         sync::Ask::chunk(epoch, Tree::Accounts, &smt_trie::KeyPath::new(&[9; 32])),
-        sync::Ask::Outbox(shard),
+        sync::Ask::Outboxes,
         sync::Ask::Follow(message::Ask::Cut(epoch)),
         sync::Ask::Parcels(shard, 3, 200),
     ]
@@ -300,7 +300,7 @@ fn answers() -> Vec<sync::Answer> {
         sync::Answer::Messages(messages.iter().take(2).cloned().collect()),
         sync::Answer::Gone,
         sync::Answer::Chunk(objects.clone()),
-        sync::Answer::Outbox(outbox),
+        sync::Answer::Outboxes(smt_types::Bounded::truncated(vec![*outbox])),
         sync::Answer::Parcels(parcels),
     ]
 }

@@ -166,7 +166,7 @@ fn peer_requests(known: &Value, owner: Address, shard: ShardAddress, epoch: Epoc
         sync::Ask::Hold(epoch),
         sync::Ask::Head(epoch),
         sync::Ask::Chunk(epoch, Tree::Objects, [0; _]),
-        sync::Ask::Outbox(shard),
+        sync::Ask::Outboxes,
         sync::Ask::Parcels(shard, 0, 1),
     ];
     let asks = terms.chain(state.map(|ask| ("state", ask))).map(|(name, ask)| (name, ask.encode()));

@@ -201,9 +201,7 @@ impl Search {
         report: &(dyn Fn(Step) + Sync),
     ) -> Result<(), SearchError> {
         let (mut spent, mut reported) = (BTreeMap::new(), Instant::now());
-        let destinations = head.opening.links.0.iter().filter(|link| link.sent.count > 0).map(|link| link.peer);
-        for destination in Vec::from_iter(destinations) {
-            let outbox = self.outbox(destination, head, succession, checker).await?;
+        for outbox in self.outboxes(head, succession, checker).await? {
             let mut backlog = block_in_place(|| outbox.verify(head, succession, checker))?;
             block_in_place(|| writer.append(&Part::Outbox(Box::new(outbox))))?;
             while let missing = backlog.missing()
@@ -225,25 +223,31 @@ impl Search {
         Ok(block_in_place(|| writer.finish())?)
     }
 
-    /// Asks all replicas about an outbox. Nothing proves how much of it is consumed, so this takes the lower median of their answers. A liar can
-    /// then neither hide credits nor make this node fetch the whole past.
-    async fn outbox(
+    /// Asks all replicas about the outboxes that a state has. Nothing proves how much of one is consumed, so this takes the lower median of
+    /// their answers. A liar can then neither hide credits nor make this node fetch the whole past.
+    async fn outboxes(
         &self,
-        destination: ShardAddress,
         head: &Head,
         succession: &Succession,
         checker: &CachedChecker,
-    ) -> Result<Outbox, SearchError> {
-        let answers = join_all(self.peers().into_iter().map(|peer| self.ask(peer, Ask::Outbox(destination)))).await;
-        let outbox = |(_, _, answer)| if let Ok(Answer::Outbox(outbox)) = answer { Some(*outbox) } else { None };
-        let mut said: Vec<Outbox> = answers.into_iter().filter_map(outbox).collect();
-        said.sort_by_key(|outbox| outbox.consumed);
-        let consumed = said.get(said.len().saturating_sub(1) / 2).ok_or(SearchError::Credits(destination))?.consumed;
-        let with = |shown_by| Outbox { destination, consumed, shown_by };
-        let headers = said.into_iter().filter_map(|outbox| outbox.shown_by).map(|header| with(Some(header)));
-        let valid = headers.filter(|outbox| block_in_place(|| outbox.verify(head, succession, checker).is_ok()));
-        let newest = valid.max_by_key(|outbox| outbox.shown_by.as_ref().map(|certified| certified.header.epoch));
-        Ok(newest.unwrap_or(with(None)))
+    ) -> Result<Vec<Outbox>, SearchError> {
+        let used: Vec<_> = head.opening.links.0.iter().filter(|link| link.sent.count > 0).collect();
+        if used.is_empty() {
+            return Ok(Vec::new());
+        }
+        let answers = join_all(self.peers().into_iter().map(|peer| self.ask(peer, Ask::Outboxes))).await;
+        let list = |(_, _, answer)| if let Ok(Answer::Outboxes(list)) = answer { Some(list) } else { None };
+        let lists: Vec<_> = answers.into_iter().filter_map(list).collect();
+        let agreed = |destination: ShardAddress| {
+            let said = lists.iter().filter_map(|list| list.iter().find(|outbox| outbox.destination == destination));
+            let mut said: Vec<&Outbox> = said.collect();
+            said.sort_by_key(|outbox| outbox.consumed);
+            let median = said.get(said.len().saturating_sub(1) / 2).ok_or(SearchError::Credits(destination))?;
+            let valid = said.iter().filter(|outbox| outbox.verify(head, succession, checker).is_ok());
+            let newest = valid.filter_map(|outbox| outbox.shown_by.as_ref()).max_by_key(|shown| shown.header.epoch);
+            Ok(Outbox { destination, consumed: median.consumed, shown_by: newest.cloned() })
+        };
+        block_in_place(|| used.iter().map(|link| agreed(link.peer)).collect())
     }
 
     /// The next verified stretch of a backlog. `None` if all replicas answer, and none has it. `spent` is how long each replica has taken so

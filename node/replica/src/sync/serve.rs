@@ -11,7 +11,7 @@ use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Held, Outbox};
 use smt_store::disk::Disk;
 use smt_trie::KeyPath;
-use smt_types::Epoch;
+use smt_types::{Bounded, Epoch};
 use std::thread::{Builder, JoinHandle};
 
 /// How long to wait for a booked cut if no cut comes at all.
@@ -73,11 +73,14 @@ impl StateServer {
                 let chunk = self.held(replica, now, *epoch).and_then(|_| replica.ledger().held_chunk(*tree, &path));
                 chunk.map_or(Answer::Gone, Answer::Chunk)
             }
-            Ask::Outbox(destination) => Answer::Outbox(Box::new(Outbox {
-                destination: *destination,
-                consumed: replica.consumed_by(*destination),
-                shown_by: links::own_header_for(disk, shard, *destination),
-            })),
+            Ask::Outboxes => {
+                let outbox = |(destination, _)| Outbox {
+                    destination,
+                    consumed: replica.consumed_by(destination),
+                    shown_by: links::own_header_for(disk, shard, destination),
+                };
+                Answer::Outboxes(Bounded::truncated(replica.ledger().links().map(outbox).collect()))
+            }
             Ask::Parcels(destination, first, count) => {
                 // The reader has to catch up from the held cut afterwards.
                 if let Hold::Offered(_, lease) = &mut self.hold {

@@ -5,8 +5,9 @@ use smt_gossip::{Bytes, RESPONSE_BYTES_MAX};
 use smt_ledger::snapshot::{Head, Outbox, StateChunk, Tree};
 use smt_trie::{KeyPath, PATH_BYTES};
 use smt_types::credit::Stretch;
+use smt_types::limits::MAX_SOURCES;
 use smt_types::message::{self, Message};
-use smt_types::{Canonical, Epoch, ShardAddress};
+use smt_types::{Bounded, Canonical, Epoch, ShardAddress};
 
 /// First byte of a request. Forwarded calls of clients are JSON, which begins with another byte.
 pub const MARK: u8 = 1;
@@ -25,8 +26,8 @@ pub enum Ask {
     Head(Epoch),
     /// Accounts or objects of the held cut around a path. Answer: `Chunk`.
     Chunk(Epoch, Tree, [u8; PATH_BYTES]),
-    /// What has this shard consumed of your outbox, and which is your newest header that lists it? Answer: `Outbox`.
-    Outbox(ShardAddress),
+    /// How much of each of your outboxes is consumed, and which is your newest header that lists it? Answer: `Outboxes`.
+    Outboxes,
     /// From followers: a replica's query after an absence. Answer: `Messages`.
     Follow(message::Ask),
     /// The last of the credits to a shard from the first number up to the second. Answer: `Parcels`.
@@ -53,8 +54,8 @@ pub enum Answer {
     Head(Box<Head>),
     /// To `Chunk`.
     Chunk(StateChunk),
-    /// To `Outbox`.
-    Outbox(Box<Outbox>),
+    /// To `Outboxes`.
+    Outboxes(Bounded<Outbox, MAX_SOURCES>),
     /// To `Follow`: messages as a replica would get them.
     Messages(Vec<Message>),
     /// The requested data does not exist, or no longer.
