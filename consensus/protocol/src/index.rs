@@ -26,16 +26,21 @@ const SLICE_ROWS: usize = 1024;
 /// Wait between slices. It spreads the rows of 30,000 payments over a second.
 const PACE_US: u64 = 10_000;
 
-/// The debt of a cut as it is stored: its shard; batches; payments as (number of the batch among those, index), by slot; for each source, the counts
-/// at which its consumed parcels end; payments of objects; the fee account and its fees; whether it has rows for account histories.
+/// The debt of a cut as it is stored. It points to payments and credits, which are stored elsewhere.
 #[derive(Debug, BorshSerialize, BorshDeserialize)]
 struct Debt {
     shard: ShardAddress,
+    /// The header digests of the cut's batches.
     batches: Vec<Digest>,
+    /// The payments in the order of their slots, each as an index into `batches` and an index into that batch.
     payments: Vec<(u16, u16)>,
+    /// For each source, the count of its channel after each parcel that the cut has consumed.
     parcels: Vec<(ShardAddress, Vec<u64>)>,
+    /// The payments of this shard's objects.
     paid: Vec<Credit>,
+    /// The fee account and what it has collected.
     fees: Option<(Address, Amount)>,
+    /// Whether the cut gets rows for account histories.
     has_histories: bool,
 }
 

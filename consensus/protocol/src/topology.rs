@@ -8,8 +8,6 @@ use crate::routes::Routes;
 use smt_types::ShardAddress;
 use smt_types::message::NodeId;
 
-pub use crate::routes::DISTRICT_LEVELS;
-
 /// Up to this many replicas, all are partners.
 const FULL_MESH_MAX: usize = 27;
 

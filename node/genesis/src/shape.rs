@@ -5,7 +5,7 @@ use crate::keys::{ReplicaSecrets, development_seed};
 use crate::limits::Wanted;
 use serde::{Deserialize, Serialize};
 use smt_base::config::Broken;
-use smt_consensus::topology::DISTRICT_LEVELS;
+use smt_consensus::routes::DISTRICT_LEVELS;
 use smt_types::crypto::SecretKey;
 use smt_types::hash::{self, Domain};
 use smt_types::message::NodeId;

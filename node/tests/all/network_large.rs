@@ -11,13 +11,19 @@ use smt_harness::output;
 use smt_types::message::NodeId;
 use smt_types::{Address, Canonical as _, Domain, Genesis, ShardAddress, hash};
 
+/// A network of triads with one funded account in each shard. It reserves no ports, because only a few of its replicas run.
+fn large(shards: &str) -> Home {
+    let home = Home::empty(shards, 3);
+    let flags = format!("--shards {shards} --seed {SEED} --epoch-ms 300 --accounts 1 --balance {BALANCE}");
+    output(&mut smt_harness::Home::genesis(&home, &flags)).unwrap();
+    home
+}
+
 #[test]
 #[ignore = "slow: scripts/test networks"]
 fn distant_shards_of_729_find_and_pay_each_other() {
     let _turn = turn();
-    let home = Home::empty("729", 3);
-    let flags = format!("--shards 729 --seed {SEED} --epoch-ms 300 --accounts 1 --balance {BALANCE}");
-    output(&mut smt_harness::Home::genesis(&home, &flags)).unwrap();
+    let home = large("729");
     // Payer and payee are not adjacent to each other, and nobody is to the bootnode, whose address is the only one given.
     let [first, source, relay, target] =
         ["0.0.0.0.0.0", "1.2.2.0.2.1", "2.2.2.0.2.1", "2.2.2.1.0.0"].map(|word| word.parse::<ShardAddress>().unwrap());
@@ -59,9 +65,7 @@ fn distant_shards_of_729_find_and_pay_each_other() {
 #[ignore = "slow: scripts/test networks"]
 fn a_payment_and_its_reply_wait_for_their_relays() {
     let _turn = turn();
-    let home = Home::empty("81", 3);
-    let flags = format!("--shards 81 --seed {SEED} --epoch-ms 300 --accounts 1 --balance {BALANCE}");
-    output(&mut smt_harness::Home::genesis(&home, &flags)).unwrap();
+    let home = large("81");
     let [source, there, target, back] =
         ["0.0.0.0", "1.0.0.0", "1.0.0.1", "0.0.0.1"].map(|word| word.parse::<ShardAddress>().unwrap());
     let mut network = Network::among(&home, |seat| [source, target].contains(&seat.shard), |_, _| {});

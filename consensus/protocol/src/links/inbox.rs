@@ -224,7 +224,7 @@ impl Inbox {
         walked.chain(self.next.map(|(outbox, _)| outbox.count)).chain([self.stored()]).any(|known| known >= count)
     }
 
-    /// Called once the ledger has executed a cut, which has consumed the credits up to `point`, if any.
+    /// Drops the credits that an executed cut has consumed, and reads the next ones. `point` is `None` if the cut took none of this source.
     pub(super) fn consume(&mut self, cx: &mut Cx<'_>, point: Option<&SourceCount>) {
         let fetched = self.fetched.take();
         if let Some(point) = point.filter(|_| !planted(Bug::CreditTwice)) {

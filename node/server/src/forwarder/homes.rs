@@ -3,7 +3,8 @@
 //! In a network of up to 243 shards a node asks them all. In a larger one it asks those of its district, and the shard that it remembers
 //! for an id which has passed through it. A client that is told `unknown_transaction` submits its payment again, which is always safe.
 
-use smt_consensus::topology::{DISTRICT_LEVELS, district};
+use smt_consensus::routes::DISTRICT_LEVELS;
+use smt_consensus::topology::district;
 use smt_types::ShardAddress;
 use smt_types::crypto::Cache;
 use std::sync::OnceLock;
