@@ -10,7 +10,7 @@
 //! each payment stays provable ([`SlotProof`]) as long as its batch is kept.
 
 use smt_consensus::ports::{Column, Reader, Write};
-use smt_consensus::{archive, index};
+use smt_consensus::{index, stored};
 use smt_trie::{History, HistoryError, HistoryNodes, InclusionProof, Key, Leaf, Settings, Trie};
 use smt_types::credit::Credit;
 pub use smt_types::proof::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError};
@@ -66,13 +66,13 @@ impl Transactions {
     pub fn stored(epoch: Epoch, reader: &dyn Reader) -> Option<Transactions> {
         let (joined, credits) = index::contents(reader, epoch).unwrap_or_default();
         // Read last: while there is a decision, nothing of its epoch is deleted, and an epoch without joined payments had none.
-        let voids = archive::decision(reader, epoch)?.value.voids;
+        let voids = stored::decision(reader, epoch)?.value.voids;
         let kept = joined.into_iter().map(|(slot, id)| Entry { slot, fate: Fate::Payment(id) });
         let passed = voids.iter().map(|slot| Entry { slot: *slot, fate: Fate::Void });
         let mut transactions = Transactions::new(epoch, &kept.chain(passed).collect::<Vec<_>>())?;
-        let operations = archive::operations(reader, epoch).into_iter();
+        let operations = stored::operations(reader, epoch).into_iter();
         let operations = operations.map(|(id, ordinal, outcome)| {
-            Record::of_operation(id, ordinal, &outcome, &archive::notes(reader, &id).events)
+            Record::of_operation(id, ordinal, &outcome, &stored::notes(reader, &id).events)
         });
         transactions
             .add_records(operations.chain(credits.iter().cloned().map(Record::Credit)).map(|record| record.key()))?;

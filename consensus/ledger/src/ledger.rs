@@ -13,13 +13,13 @@ use crate::snapshot::Held;
 use crate::store::{self, Meta};
 use crate::tries::build_trie;
 use crate::{AccountProof, ObjectProof, history};
-use smt_consensus::archive;
 use smt_consensus::budget::{Budget, Share};
 use smt_consensus::ports::{
     ApplyError, Arrivals, Column, CutError, Known, LaneState, Ledger, LiveAccount, ObjectChanges, Runner, Snapshot,
     Task, Unpaid, Write, recorded,
 };
 use smt_consensus::routes::Routes;
+use smt_consensus::stored;
 use smt_consensus::table::PREFETCH_MAX;
 use smt_trie::{History, Root, Settings, Trie};
 use smt_types::Budgets;
@@ -324,7 +324,7 @@ impl ShardLedger {
         (self.epoch, self.root, self.levels) = (epoch, self.trie.root(), plan.levels);
         put_links(&mut self.outboxes, &mut self.cursors, &plan.links).expect("channels are short and without a sum");
         history::extend(&mut self.history, &transactions, writes);
-        writes.extend(plan.outgoing.iter().map(|(peer, parcel)| archive::put_parcel(Column::Outbox, *peer, parcel)));
+        writes.extend(plan.outgoing.iter().map(|(peer, parcel)| stored::put_parcel(Column::Outbox, *peer, parcel)));
         writes.extend(plan.links.iter().map(|(peer, link)| store::link_write(*peer, link)));
         let rows = self.objects.finish(epoch, objects);
         writes.extend(rows.into_iter().map(|row| store::object_write(self.saved.extent.side, row)));

@@ -11,8 +11,8 @@ use crate::history;
 use crate::ledger::{CutParts, ShardLedger};
 use crate::saved::{Extent, Saved};
 use crate::store::{link_write, object_write, read_links, read_meta};
-use smt_consensus::archive;
 use smt_consensus::ports::{Reader, Write};
+use smt_consensus::stored;
 use smt_types::ShardAddress;
 
 impl ShardLedger {
@@ -37,7 +37,7 @@ impl ShardLedger {
     pub fn spare_rows(shard: ShardAddress, reader: &dyn Reader) -> Result<impl Iterator<Item = Write>, LedgerError> {
         let spare = read_meta(shard, reader)?.saved.side.other();
         let delete =
-            move |column| archive::rows(reader, column, &[], &[]).map(move |(key, _)| archive::delete(column, key));
+            move |column| stored::rows(reader, column, &[], &[]).map(move |(key, _)| stored::delete(column, key));
         Ok([spare.accounts(), spare.objects()].into_iter().flat_map(delete))
     }
 
@@ -74,7 +74,7 @@ impl ShardLedger {
         }
         let (saved, accounts) = Saved::load(meta.saved, reader)?;
         let links = read_links(shard, reader)?;
-        let rows = archive::rows(reader, meta.saved.side.objects(), &[], &[]);
+        let rows = stored::rows(reader, meta.saved.side.objects(), &[], &[]);
         let objects = (meta.rules, rows.collect(), meta.log);
         let parts = CutParts {
             limits: meta.limits,

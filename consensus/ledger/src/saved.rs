@@ -17,8 +17,8 @@
 use crate::account::Account;
 use crate::error::{LedgerError, read, wrong_key};
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_consensus::archive::{self, put};
 use smt_consensus::ports::{Column, Reader, Write};
+use smt_consensus::stored::{self, put};
 use smt_trie::Trie;
 use smt_types::{Address, Canonical};
 use std::collections::VecDeque;
@@ -148,7 +148,7 @@ impl Saved {
         *end = end.saturating_add(1);
         self.cursors.push_back(cursor);
         while self.cursors.pop_front_if(|oldest| oldest.a_lap_later() <= cursor).is_some() {
-            writes.push(archive::delete(side.accounts(), row_key(*first)));
+            writes.push(stored::delete(side.accounts(), row_key(*first)));
             *first = first.saturating_add(1);
         }
     }
@@ -156,7 +156,7 @@ impl Saved {
     /// Reads the rows back. Also returns all accounts, ascending by address.
     pub(crate) fn load(extent: Extent, reader: &dyn Reader) -> Result<(Saved, Vec<(Address, Account)>), LedgerError> {
         let (mut cursors, mut accounts, mut numbers) = (VecDeque::new(), Vec::new(), extent.first..extent.end);
-        for (key, value) in archive::rows(reader, extent.side.accounts(), &[], &[]) {
+        for (key, value) in stored::rows(reader, extent.side.accounts(), &[], &[]) {
             if numbers.next().map(row_key) != Some(key) {
                 return Err(wrong_key("accounts"));
             }

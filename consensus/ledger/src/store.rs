@@ -17,8 +17,8 @@ use crate::error::{LedgerError, read, wrong_key};
 use crate::link::{LINK_BYTES, Link};
 use crate::saved::{Extent, Saved, Side};
 use borsh::{BorshDeserialize, BorshSerialize};
-use smt_consensus::archive::{self, put};
 use smt_consensus::ports::{Column, Reader, Write};
+use smt_consensus::stored::{self, put};
 use smt_trie::History;
 use smt_types::clock::SierpinskiClock;
 use smt_types::{Address, Epoch, Limits, LogPoint, Rules, ShardAddress};
@@ -87,7 +87,7 @@ pub(crate) fn read_links(
     reader: &dyn Reader,
 ) -> Result<BTreeMap<ShardAddress, Link>, LedgerError> {
     let mut links = BTreeMap::new();
-    for (key, value) in archive::rows(reader, Column::Link, &[], &[]) {
+    for (key, value) in stored::rows(reader, Column::Link, &[], &[]) {
         let peer = read_peer(&key).filter(|peer| peer.level() == shard.level() && *peer != shard);
         let link: Link = read("link", &value, LINK_BYTES)?;
         links.insert(peer.ok_or_else(|| wrong_key("link"))?, link);

@@ -6,8 +6,8 @@
 //!
 //! [`Replica::recover`]: crate::Replica::recover
 
-use crate::archive::{self, RemoteShard, StoredHeader};
 use crate::ports::{Column, Write};
+use crate::stored::{self, RemoteShard, StoredHeader};
 use smt_types::cut::Decision;
 use smt_types::header::CertifiedHeader;
 use smt_types::{Epoch, ReplicaIndex, ShardAddress};
@@ -19,15 +19,15 @@ pub fn cut(me: ReplicaIndex, before: Epoch, certified: &CertifiedHeader, decisio
     let (shard, epoch) = (header.shard, header.epoch);
     let stored = StoredHeader { header: header.clone(), changes: changes.clone(), signed: None };
     let mut writes = vec![
-        archive::put(Column::Cut, archive::epoch_key(epoch), decision),
-        archive::put(Column::OwnHeader, archive::epoch_key(epoch), &stored),
-        archive::put(Column::Header, archive::shard_number_key(shard, epoch.0), certified),
-        archive::put_gap(before, epoch),
-        archive::put_fetched_position(decision.value.log.end.position),
+        stored::put(Column::Cut, stored::epoch_key(epoch), decision),
+        stored::put(Column::OwnHeader, stored::epoch_key(epoch), &stored),
+        stored::put(Column::Header, stored::shard_number_key(shard, epoch.0), certified),
+        stored::put_gap(before, epoch),
+        stored::put_fetched_position(decision.value.log.end.position),
     ];
     // Of itself a replica remembers only what it has cast from this store.
     let others = decision.commits.votes().filter(|vote| vote.replica != me);
-    writes.extend(others.map(|vote| archive::put(Column::Seen, vec![vote.replica.0], &vote)));
+    writes.extend(others.map(|vote| stored::put(Column::Seen, vec![vote.replica.0], &vote)));
     writes
 }
 
@@ -35,15 +35,14 @@ pub fn cut(me: ReplicaIndex, before: Epoch, certified: &CertifiedHeader, decisio
 /// that lists this outbox, if it is known.
 #[must_use]
 pub fn outbox(destination: ShardAddress, consumed: u64, shown_by: Option<&CertifiedHeader>) -> Vec<Write> {
-    let key = archive::shard_key(destination);
-    let mut writes =
-        vec![archive::put(Column::Other, key.clone(), &RemoteShard { consumed, ..RemoteShard::default() })];
+    let key = stored::shard_key(destination);
+    let mut writes = vec![stored::put(Column::Other, key.clone(), &RemoteShard { consumed, ..RemoteShard::default() })];
     // The first row forgets that shard's headers, without which its stored credits cannot be passed on to peers. So they are fetched again.
-    writes.push(archive::delete(Column::InboxTip, key.clone()));
+    writes.push(stored::delete(Column::InboxTip, key.clone()));
     if let Some(certified) = shown_by {
         let (shard, epoch) = (certified.header.shard, certified.header.epoch);
-        writes.push(archive::put(Column::Header, archive::shard_number_key(shard, epoch.0), certified));
-        writes.push(archive::put(Column::LastChange, key, &epoch));
+        writes.push(stored::put(Column::Header, stored::shard_number_key(shard, epoch.0), certified));
+        writes.push(stored::put(Column::LastChange, key, &epoch));
     }
     writes
 }

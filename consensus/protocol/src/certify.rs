@@ -24,10 +24,10 @@ pub(crate) mod settle;
 pub(crate) mod thrifty;
 pub(crate) mod voter;
 
-use crate::archive;
 use crate::index::Index;
 use crate::planted::{Bug, planted};
 use crate::ports::{Known, Ledger, Reader};
+use crate::stored;
 use crate::table::Table;
 use crate::verify::verified::BatchPayments;
 use smallvec::SmallVec;
@@ -290,7 +290,7 @@ impl Certify {
 
     /// Whether others have applied payments of a batch that are neither certified nor applied here, or a lock in it waits for its certificate.
     pub(crate) fn lacks(&self, reader: &dyn Reader, digest: &Digest) -> bool {
-        let Some(state) = self.batches.get(digest) else { return !archive::has_batch(reader, digest) };
+        let Some(state) = self.batches.get(digest) else { return !stored::has_batch(reader, digest) };
         state.applied.values().any(|record| state.lacks(&record.bits)) || !state.locked.is_subset(&state.certified)
     }
 

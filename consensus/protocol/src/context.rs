@@ -1,12 +1,12 @@
 //! What all parts of a replica share: who it is ([`Identity`]), whether it may vote ([`RightToVote`]), its [`Timers`], and what a step
 //! reads and brings about ([`Cx`]).
 
-use crate::archive;
 use crate::clocks::Clocks;
 use crate::config::{Network, Params};
 use crate::effect::{Effect, Effects, Event, Ignored};
 use crate::peer_clocks::{ClockStatus, PeerClocks};
 use crate::ports::{Column, Ledger, Reader, Write};
+use crate::stored;
 use crate::timeouts::{RoundTrip, RoundTrips, Wait};
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId};
@@ -264,19 +264,19 @@ impl Cx<'_> {
 
     /// The header digest of a gateway's batch in this committee.
     pub(crate) fn numbered(&self, gateway: ReplicaIndex, number: BatchNumber) -> Option<Digest> {
-        archive::number(self.reader, self.id.committee.since(), gateway, number)
+        stored::number(self.reader, self.id.committee.since(), gateway, number)
     }
 
     /// Whether the row of a number may have been deleted. Such a number counts as answered (rule one-vote).
     pub(crate) fn is_number_deleted(&self, gateway: ReplicaIndex, number: BatchNumber) -> bool {
         // In this order: another thread deletes the row and raises the watermark, in one write.
-        let is_below = || archive::watermark(self.reader, self.id.committee.since(), gateway) >= Some(number);
+        let is_below = || stored::watermark(self.reader, self.id.committee.since(), gateway) >= Some(number);
         self.numbered(gateway, number).is_none() && is_below()
     }
 
     /// The highest batch number known of a gateway in this committee.
     pub(crate) fn newest_number(&self, gateway: ReplicaIndex) -> Option<BatchNumber> {
-        archive::newest_number(self.reader, self.id.committee.since(), gateway)
+        stored::newest_number(self.reader, self.id.committee.since(), gateway)
     }
 
     /// The message at hand changes nothing.
@@ -368,7 +368,7 @@ impl Cx<'_> {
             return;
         }
         // Durable: a restart must not make it sign again.
-        self.write(archive::put(Column::Retired, self.id.retired_row(), &reason));
+        self.write(stored::put(Column::Retired, self.id.retired_row(), &reason));
         self.sync();
         self.event(Event::NotVoting(reason));
     }
@@ -377,7 +377,7 @@ impl Cx<'_> {
 
     /// Reads which members of this committee there is evidence against.
     pub(crate) fn restore_misbehaviour(&mut self) {
-        let evidence = archive::evidence(self.reader).into_iter().filter(|(known, _)| known.is_of(&self.id.committee));
+        let evidence = stored::evidence(self.reader).into_iter().filter(|(known, _)| known.is_of(&self.id.committee));
         *self.misbehaviour = evidence.map(|(known, replica)| (replica, known.kind())).collect();
     }
 
@@ -390,7 +390,7 @@ impl Cx<'_> {
             return;
         }
         let id = evidence.id();
-        self.write(archive::put(Column::Evidence, id.0.to_vec(), &(&evidence, replica)));
+        self.write(stored::put(Column::Evidence, id.0.to_vec(), &(&evidence, replica)));
         self.broadcast(Message::Evidence(Box::new(evidence.clone())));
         self.event(Event::Evidence(Box::new(evidence), replica));
     }

@@ -23,7 +23,6 @@ pub(crate) mod value;
 pub(crate) mod views;
 pub mod vote_keeper;
 
-use crate::archive;
 use crate::certify::{Certify, Need};
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
@@ -33,6 +32,7 @@ use crate::index::Owed;
 use crate::links::{Named, is_source};
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
+use crate::stored;
 use crate::timeouts::Wait;
 use smt_types::cut::{CutVote, Decision, Phase, Proposal};
 use smt_types::evidence::SignedHeader;
@@ -72,8 +72,8 @@ pub(crate) struct OpenHeader {
     pub(crate) since: u64,
 }
 
-impl From<archive::StoredHeader> for OpenHeader {
-    fn from(stored: archive::StoredHeader) -> Self {
+impl From<stored::StoredHeader> for OpenHeader {
+    fn from(stored: stored::StoredHeader) -> Self {
         OpenHeader {
             header: stored.header,
             changes: stored.changes,
@@ -207,7 +207,7 @@ impl EpochState {
         self.reported.clear();
         self.reported_at.clear();
         // A fetched state may be later than the closing cut, and have an announcement of its own.
-        self.announced = archive::decision(cx.reader, self.decided).and_then(|decision| decision.value.announced);
+        self.announced = stored::decision(cx.reader, self.decided).and_then(|decision| decision.value.announced);
         self.limit_signing(cx);
     }
 
@@ -385,7 +385,7 @@ impl EpochState {
         let decided = cx.ledger.epoch();
         if decided > Epoch(0)
             && let (Some(decision), Some(stored)) =
-                (archive::decision(cx.reader, decided), archive::own_header(cx.reader, decided))
+                (stored::decision(cx.reader, decided), stored::own_header(cx.reader, decided))
         {
             self.decided = decided;
             self.base = decision.value.digest();
@@ -394,36 +394,36 @@ impl EpochState {
             // After a closing cut, the announcement before it holds until the next committee takes over.
             let is_closing = self.header.is_closing() && self.header.is_of(&cx.id.committee);
             let announcing = if is_closing {
-                archive::decision(cx.reader, Epoch(decided.0.saturating_sub(1)))
+                stored::decision(cx.reader, Epoch(decided.0.saturating_sub(1)))
             } else {
                 Some(decision)
             };
             self.announced = announcing.and_then(|decision| decision.value.announced);
         }
         // Records of a later committee are ignored, so they do not show that this replica is behind.
-        self.claimed = archive::hand_overs(cx.reader, cx.me().shard).pop().map_or(Epoch(0), |last| last.header.epoch);
+        self.claimed = stored::hand_overs(cx.reader, cx.me().shard).pop().map_or(Epoch(0), |last| last.header.epoch);
         // The last crash may have taken certificates of any of these.
         let oldest = decided.0.saturating_sub(OPEN_HEADERS_MAX as u64).saturating_add(1).max(1);
         for epoch in (oldest..=decided.0).map(Epoch) {
-            if archive::header(cx.reader, cx.me().shard, epoch).is_some() {
+            if stored::header(cx.reader, cx.me().shard, epoch).is_some() {
                 self.shown = epoch;
-            } else if let Some(stored) = archive::own_header(cx.reader, epoch) {
+            } else if let Some(stored) = stored::own_header(cx.reader, epoch) {
                 self.open_headers.insert(epoch, OpenHeader::from(stored));
             }
         }
         let current = self.current();
-        if let Some(report) = archive::reports(cx.reader, current).pop() {
+        if let Some(report) = stored::reports(cx.reader, current).pop() {
             self.take_report(report);
         }
         self.limit_signing(cx);
         certify.open_epoch = self.open_epoch(me);
-        let (changes, votes) = (archive::view_changes(cx.reader, current), archive::cut_votes(cx.reader, current));
-        let prepared = archive::prepared(cx.reader, current).map(|(value, certificate)| {
+        let (changes, votes) = (stored::view_changes(cx.reader, current), stored::cut_votes(cx.reader, current));
+        let prepared = stored::prepared(cx.reader, current).map(|(value, certificate)| {
             self.values.insert(certificate.value, value);
             certificate
         });
         self.keeper.restore(changes, votes, prepared);
-        if let Some(proposal) = archive::proposal(cx.reader) {
+        if let Some(proposal) = stored::proposal(cx.reader) {
             cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(proposal.value.lamport, proposal.value.dense));
             if proposal.epoch == current {
                 self.values.insert(proposal.value.digest(), proposal.value.clone());
@@ -459,7 +459,7 @@ pub(crate) fn schedule(cx: &mut Cx<'_>) {
 }
 
 fn send_decision(cx: &mut Cx<'_>, to: NodeId, epoch: Epoch) {
-    if let Some(decision) = archive::decision(cx.reader, epoch) {
+    if let Some(decision) = stored::decision(cx.reader, epoch) {
         cx.send(to, Message::Decision(Box::new(decision)));
     }
 }

@@ -3,8 +3,8 @@
 //! The core hands its driver a [`Job`]: a copy of the live objects, and final entries. The driver runs it on any thread and returns the
 //! [`Results`] as an input. A replica has one job out at a time, and ignores results that it does not wait for.
 
-use crate::archive;
 use crate::ports::{Column, Executed, ObjectChanges, Ran, Runner, Write};
+use crate::stored;
 use smt_types::Epoch;
 use smt_types::log::Entry;
 use smt_types::operation::Notes;
@@ -54,9 +54,9 @@ impl Job {
         let (executed, objects) = self.runner.run(&self.entries);
         let mut writes = Vec::new();
         for Ran { ordinal, id, outcome, notes } in executed.iter().flat_map(|executed| &executed.ran) {
-            writes.push(archive::put(Column::Outcome, id.0.0.to_vec(), &(ordinal, outcome)));
+            writes.push(stored::put(Column::Outcome, id.0.0.to_vec(), &(ordinal, outcome)));
             if *notes != Notes::default() {
-                writes.push(archive::put(Column::Outcome, archive::notes_key(id), notes));
+                writes.push(stored::put(Column::Outcome, stored::notes_key(id), notes));
             }
         }
         for (entry, executed) in self.entries.iter().zip(&executed) {
@@ -66,9 +66,9 @@ impl Job {
                     ordinals.entry(object).or_default().push(ran.ordinal);
                 }
             }
-            let key = |object| archive::object_log_key(object, entry.signed.header.position);
+            let key = |object| stored::object_log_key(object, entry.signed.header.position);
             writes.extend(
-                ordinals.iter().map(|(object, ordinals)| archive::put(Column::ObjectLog, key(object), ordinals)),
+                ordinals.iter().map(|(object, ordinals)| stored::put(Column::ObjectLog, key(object), ordinals)),
             );
         }
         Results { id: self.id, entries: self.entries.iter().cloned().zip(executed).collect(), writes, objects }

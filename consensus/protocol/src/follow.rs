@@ -7,7 +7,7 @@
 
 use crate::config::ANSWER_BYTES;
 use crate::ports::Reader;
-use crate::{archive, links};
+use crate::{links, stored};
 use smt_types::message::{Ask, Message, Time};
 use smt_types::{Epoch, ShardAddress};
 
@@ -24,7 +24,7 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
     match ask {
         Ask::Time(asked_us) => vec![Message::Time(Time { asked_us: *asked_us, now_us })],
         Ask::Headers(epoch) => {
-            let headers = archive::headers(reader, here, *epoch, HEADERS_MAX);
+            let headers = stored::headers(reader, here, *epoch, HEADERS_MAX);
             headers.into_iter().map(|header| Message::Header(Box::new(header))).collect()
         }
         Ask::Credits { source, destination, first } => {
@@ -34,17 +34,17 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
             links::chain_part(reader, here, (*source, here), *first, *count).into_iter().collect()
         }
         Ask::Consumed { by, of, .. } if *of == here => {
-            archive::linked_header(reader, *by).map(|header| Message::Header(Box::new(header))).into_iter().collect()
+            stored::linked_header(reader, *by).map(|header| Message::Header(Box::new(header))).into_iter().collect()
         }
         Ask::Cut(epoch) => cut(reader, here, *epoch),
-        Ask::HandOvers(known) => archive::hand_overs_for(reader, known),
+        Ask::HandOvers(known) => stored::hand_overs_for(reader, known),
         Ask::Batch(digest) => {
-            let batch = archive::batch(reader, digest).map(|(batch, _)| Message::Batch(Box::new(batch), None));
-            let certificates = archive::certificates(reader, digest).into_iter();
+            let batch = stored::batch(reader, digest).map(|(batch, _)| Message::Batch(Box::new(batch), None));
+            let certificates = stored::certificates(reader, digest).into_iter();
             batch.into_iter().chain(certificates.map(|votes| Message::Certificate(Box::new(votes)))).collect()
         }
         Ask::Log(term, position) => {
-            let entries = archive::answer_entries(reader, *term, *position, ANSWER_BYTES).into_iter();
+            let entries = stored::answer_entries(reader, *term, *position, ANSWER_BYTES).into_iter();
             entries.map(|entry| Message::Entry(Box::new(entry), None)).collect()
         }
         _ => Vec::new(),
@@ -53,16 +53,16 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
 
 /// A decided cut: its batches first, then the decision, then its header. Each can be used as it comes.
 fn cut(reader: &dyn Reader, here: ShardAddress, epoch: Epoch) -> Vec<Message> {
-    let Some(decision) = archive::decision(reader, epoch) else { return Vec::new() };
+    let Some(decision) = stored::decision(reader, epoch) else { return Vec::new() };
     let mut bytes = 0usize;
     let stored = decision.value.bits.iter().map_while(|entry| {
-        let (batch, _) = archive::batch(reader, &entry.header)?;
+        let (batch, _) = stored::batch(reader, &entry.header)?;
         bytes = bytes.saturating_add(borsh::object_length(&batch).ok()?);
         (bytes <= BATCH_BYTES_MAX).then(|| Message::Batch(Box::new(batch), None))
     });
     let mut messages: Vec<Message> = stored.collect();
     messages.push(Message::Decision(Box::new(decision)));
-    let header = archive::header(reader, here, epoch);
+    let header = stored::header(reader, here, epoch);
     messages.extend(header.map(|header| Message::Header(Box::new(header))));
     messages
 }

@@ -8,9 +8,9 @@
 //!
 //! The rows of payers and payees serve only account histories, so an operator may leave them out ([`Params::account_histories`](crate::Params)).
 
-use crate::archive::{self, HistoryRow};
 use crate::context::{Cx, Timer};
 use crate::ports::{Column, Reader, Write, arrived, recorded};
+use crate::stored::{self, HistoryRow};
 use crate::table::Table;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::credit::{Credit, Parcel};
@@ -153,14 +153,14 @@ impl Owed {
         let payments = self.payments.iter().map(|payment| payment.position).collect();
         let Owed { shard, ref batches, ref paid, fees, has_histories, .. } = *self;
         let debt = Debt { shard, batches: batches.clone(), payments, parcels, paid: paid.clone(), fees, has_histories };
-        archive::put(column, archive::epoch_key(self.epoch), &debt)
+        stored::put(column, stored::epoch_key(self.epoch), &debt)
     }
 
     /// Reads a debt back, with all it names. `None` if the row is damaged.
     pub(crate) fn read(key: &[u8], value: &[u8], reader: &dyn Reader) -> Option<Owed> {
         let epoch = Epoch(u64::from_be_bytes(*key.first_chunk::<8>()?));
         let debt = Debt::from_bytes(value, MAX_DEBT_BYTES).ok()?;
-        let stored: Vec<_> = debt.batches.iter().map(|digest| archive::batch(reader, digest)).collect();
+        let stored: Vec<_> = debt.batches.iter().map(|digest| stored::batch(reader, digest)).collect();
         let payment = |position: &(u16, u16)| {
             let (batch, _) = stored.get(usize::from(position.0))?.as_ref()?;
             let payment = &batch.payments.get(usize::from(position.1))?.payment;
@@ -168,7 +168,7 @@ impl Owed {
         };
         let payments = debt.payments.iter().filter_map(payment).collect();
         let read = |(source, ends): (ShardAddress, Vec<u64>)| {
-            let parcel = |count| archive::parcel_ending_at(reader, Column::Inbox, source, count);
+            let parcel = |count| stored::parcel_ending_at(reader, Column::Inbox, source, count);
             (source, ends.into_iter().filter_map(parcel).collect())
         };
         let consumed = debt.parcels.into_iter().map(read).collect();
@@ -213,7 +213,7 @@ impl Owed {
     /// Writes the next slice of rows. With the last one it files the debt as paid.
     fn pay(&mut self, mut write: impl FnMut(Write)) {
         if self.slice(&mut write) {
-            write(archive::delete(Column::Unindexed, archive::epoch_key(self.epoch)));
+            write(stored::delete(Column::Unindexed, stored::epoch_key(self.epoch)));
             write(self.write(Column::Indexed));
         }
     }
@@ -224,13 +224,13 @@ impl Owed {
 
     /// Deletes the next slice of rows. With the last one it deletes the debt and the credits that nothing refers to any more, and returns true.
     pub(crate) fn take_back(&mut self, mut write: impl FnMut(Write)) -> bool {
-        let is_last = self.slice(|row| write(archive::delete(row.column, row.key)));
+        let is_last = self.slice(|row| write(stored::delete(row.column, row.key)));
         if is_last {
             for (source, parcels) in &self.consumed {
-                let keys = parcels.iter().map(|parcel| archive::parcel_key(*source, parcel.after().count));
-                keys.for_each(|key| write(archive::delete(Column::Inbox, key)));
+                let keys = parcels.iter().map(|parcel| stored::parcel_key(*source, parcel.after().count));
+                keys.for_each(|key| write(stored::delete(Column::Inbox, key)));
             }
-            write(archive::delete(Column::Indexed, archive::epoch_key(self.epoch)));
+            write(stored::delete(Column::Indexed, stored::epoch_key(self.epoch)));
         }
         is_last
     }
@@ -292,8 +292,8 @@ impl Owed {
 
     fn row(&self, row: Row) -> Option<Write> {
         let epoch = self.epoch;
-        let history = |key, row: HistoryRow| archive::put(Column::History, key, &row);
-        let credited = |id: PaymentId| archive::put(Column::Credited, id.0.0.to_vec(), &epoch);
+        let history = |key, row: HistoryRow| stored::put(Column::History, key, &row);
+        let credited = |id: PaymentId| stored::put(Column::Credited, id.0.0.to_vec(), &epoch);
         let payment = |number: u32| {
             let payment = self.payments.get(number as usize)?;
             Some((payment, self.position_of(payment)?))
@@ -301,35 +301,35 @@ impl Owed {
         Some(match row {
             Row::Payment(number) => {
                 let (payment, (batch, index)) = payment(number)?;
-                archive::put(Column::Payment, payment.id.0.0.to_vec(), &(batch, index, epoch))
+                stored::put(Column::Payment, payment.id.0.0.to_vec(), &(batch, index, epoch))
             }
             Row::Payer(number) => {
                 let (JoinedPayment { slot, .. }, (batch, index)) = payment(number)?;
-                history(archive::paid_key(&slot.payer, epoch, slot.seq), HistoryRow::Payment(batch, index))
+                history(stored::paid_key(&slot.payer, epoch, slot.seq), HistoryRow::Payment(batch, index))
             }
             Row::Payee(number) => {
                 let (payment, (batch, index)) = payment(number)?;
-                history(archive::received_key(&payment.payee, epoch, number.into()), HistoryRow::Payment(batch, index))
+                history(stored::received_key(&payment.payee, epoch, number.into()), HistoryRow::Payment(batch, index))
             }
             Row::Credit(number) => credited(self.credits.get(number as usize)?.2),
             Row::Sent(number) => credited(self.paid.get(number as usize)?.payment),
             Row::FeesId => credited(self.fees()?.payment),
             Row::CreditPayee(number, nth) => {
                 let (source, number, _, payee) = self.credits.get(number as usize)?;
-                history(archive::received_key(payee, epoch, nth.into()), HistoryRow::Credit(*source, *number))
+                history(stored::received_key(payee, epoch, nth.into()), HistoryRow::Credit(*source, *number))
             }
             Row::ObjectPayer(number) => {
                 let credit = self.paid.get(number as usize)?;
                 // Not by its seq: a reply has that of its message.
-                history(archive::paid_key(&credit.payer, epoch, Seq(number.into())), HistoryRow::Paid(credit.clone()))
+                history(stored::paid_key(&credit.payer, epoch, Seq(number.into())), HistoryRow::Paid(credit.clone()))
             }
             Row::ObjectPayee(number, nth) => {
                 let credit = self.paid.get(number as usize)?;
-                history(archive::received_key(&credit.payee, epoch, nth.into()), HistoryRow::Paid(credit.clone()))
+                history(stored::received_key(&credit.payee, epoch, nth.into()), HistoryRow::Paid(credit.clone()))
             }
             Row::Fees => {
                 let (account, sum) = self.fees?;
-                history(archive::received_key(&account, epoch, u64::MAX), HistoryRow::Fees(account, sum))
+                history(stored::received_key(&account, epoch, u64::MAX), HistoryRow::Fees(account, sum))
             }
         })
     }
@@ -349,7 +349,7 @@ impl Index {
         }
         let owed = Owed { has_histories: cx.id.params.account_histories, ..owed };
         if !owed.has_histories {
-            cx.write(archive::put_without_histories(owed.epoch));
+            cx.write(stored::put_without_histories(owed.epoch));
         }
         cx.write(owed.write(Column::Unindexed));
         self.take_debt(cx, owed);
@@ -365,7 +365,7 @@ impl Index {
     /// Writes the next slice. If several cuts wait, one slice for each.
     pub(crate) fn on_timer(&mut self, cx: &mut Cx<'_>) {
         let is_stored = |owed: &mut Owed| {
-            owed.is_paid() && cx.reader.get(Column::Unindexed, &archive::epoch_key(owed.epoch)).is_none()
+            owed.is_paid() && cx.reader.get(Column::Unindexed, &stored::epoch_key(owed.epoch)).is_none()
         };
         while self.owed.pop_front_if(is_stored).is_some() {}
         for _ in 0..self.owed.len() {
@@ -379,7 +379,7 @@ impl Index {
 
     /// The batch of a payment that is in a cut: (header digest, index, epoch of its cut).
     pub(crate) fn joined(&self, reader: &dyn Reader, id: &PaymentId) -> Option<(Digest, u16, Epoch)> {
-        self.joined_unindexed(id).or_else(|| archive::payment(reader, id))
+        self.joined_unindexed(id).or_else(|| stored::payment(reader, id))
     }
 
     /// The same for cuts that are not indexed yet.
@@ -411,7 +411,7 @@ impl Index {
 
     /// After a start: takes up the debts that the store holds.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
-        for (key, value) in archive::rows(cx.reader, Column::Unindexed, &[], &[]) {
+        for (key, value) in stored::rows(cx.reader, Column::Unindexed, &[], &[]) {
             if let Some(owed) = Owed::read(&key, &value, cx.reader) {
                 self.take_debt(cx, owed);
             }
@@ -426,7 +426,7 @@ pub type SlotTaken = (Slot, PaymentId);
 /// Cost: reads all batches that they are in.
 #[must_use]
 pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SlotTaken>, Vec<Credit>)> {
-    let key = archive::epoch_key(epoch);
+    let key = stored::epoch_key(epoch);
     // Looked at in the order in which a debt moves, so that none is missed on its way.
     let debt = [Column::Unindexed, Column::Indexed].into_iter().find_map(|column| reader.get(column, &key))?;
     let owed = Owed::read(&key, &debt, reader)?;

@@ -15,7 +15,7 @@
 //! | [`topology`] | which replicas stay connected to each other |
 //! | [`roster`] | the committees of all shards, as hand-overs have shown them |
 //! | [`verify`] | the gate: signature checks that turn a foreign [`smt_types::message::Message`] into a [`Verified`] one |
-//! | [`archive`] | keys and values of stored records |
+//! | [`stored`] | keys and values of stored records |
 //! | [`executor`] | jobs by which the driver runs programs outside the core |
 //! | [`effect`] | what goes into a step and comes out of it |
 //! | `clocks`, `context` | what all parts of a replica share |
@@ -28,7 +28,6 @@
 #![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
 pub mod adopt;
-pub mod archive;
 pub mod budget;
 pub mod certify;
 mod clocks;
@@ -54,6 +53,7 @@ pub mod replica;
 mod right_to_vote;
 pub mod roster;
 pub mod routes;
+pub mod stored;
 pub mod table;
 mod time_exchange;
 pub mod timeouts;

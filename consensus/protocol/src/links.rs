@@ -12,7 +12,6 @@
 
 mod inbox;
 
-use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::effect::Ignored;
@@ -20,6 +19,7 @@ use crate::fetch::Missing;
 use crate::planted::{Bug, planted};
 use crate::ports::{Column, Reader};
 use crate::remote_headers::RemoteHeaders;
+use crate::stored;
 use inbox::Inbox;
 use smt_types::credit::{ChainPart, Channel, Credit, CreditBundle, MAX_PARCEL_CREDITS, Parcel};
 use smt_types::header::CertifiedHeader;
@@ -270,7 +270,7 @@ impl Links {
             }
             own_header_for(cx.reader, here, of)
         } else {
-            archive::linked_header(cx.reader, by).filter(|_| of == here)
+            stored::linked_header(cx.reader, by).filter(|_| of == here)
         };
         if let Some(header) = header {
             cx.send(from, Message::Header(Box::new(header)));
@@ -307,7 +307,7 @@ impl Links {
                 continue;
             }
             self.shown.insert(change.peer, Shown { epoch, sent: change.sent.count, at: cx.now });
-            cx.write(archive::put(Column::LastChange, archive::shard_key(change.peer), &epoch));
+            cx.write(stored::put(Column::LastChange, stored::shard_key(change.peer), &epoch));
             if let Some(to) = cx.id.network.committee(change.peer).map(|committee| cx.id.counterpart(committee)) {
                 cx.send(to, with_credits(cx.reader, cx.me().shard, certified.clone(), change.peer, before.sent));
             }
@@ -320,7 +320,7 @@ impl Links {
         self.remote_headers.restore(cx);
         for peer in cx.id.network.routes.adjacent(here) {
             self.inboxes.insert(peer, Inbox::restore(cx, peer));
-            if let Some(theirs) = archive::linked_header(cx.reader, peer) {
+            if let Some(theirs) = stored::linked_header(cx.reader, peer) {
                 self.on_header(cx, &theirs);
             }
             if let Some(ours) = own_header_for(cx.reader, here, peer)
@@ -335,11 +335,11 @@ impl Links {
 /// The newest certified header of shard `here` that lists its channels with `peer`.
 #[must_use]
 pub fn own_header_for(reader: &dyn Reader, here: ShardAddress, peer: ShardAddress) -> Option<CertifiedHeader> {
-    let changed = reader.get(Column::LastChange, &archive::shard_key(peer));
+    let changed = reader.get(Column::LastChange, &stored::shard_key(peer));
     let changed = changed.and_then(|row| Epoch::from_bytes(&row, row.len()).ok());
     // Other shards take no header of a closed committee but its last. That one lists all channels.
-    let closing = archive::hand_overs(reader, here).pop().map(|last| last.header.epoch);
-    archive::header(reader, here, changed.max(closing)?).filter(|certified| certified.changes.with(peer).is_some())
+    let closing = stored::hand_overs(reader, here).pop().map(|last| last.header.epoch);
+    stored::header(reader, here, changed.max(closing)?).filter(|certified| certified.changes.with(peer).is_some())
 }
 
 /// The rows in which a replica of shard `here` has the channel from `source` to `destination`: their column, and the shard they are filed by.
@@ -360,7 +360,7 @@ pub(crate) fn chain_part(
     count: u64,
 ) -> Option<Message> {
     let (column, peer) = rows_of(here, source, destination)?;
-    let parcels = archive::stretch(reader, column, peer, first, count)?;
+    let parcels = stored::stretch(reader, column, peer, first, count)?;
     Some(Message::Chain(Box::new(ChainPart { source, parcels })))
 }
 
@@ -373,7 +373,7 @@ pub(crate) fn credits_for(
 ) -> Option<Message> {
     let header = match rows_of(here, source, destination)? {
         (Column::Outbox, _) => own_header_for(reader, here, destination)?,
-        _ => archive::linked_header(reader, source)?,
+        _ => stored::linked_header(reader, source)?,
     };
     Some(with_credits(reader, here, header, destination, first))
 }
@@ -387,7 +387,7 @@ fn with_credits(
     first: u64,
 ) -> Message {
     let rows = rows_of(here, header.header.shard, destination).zip(header.changes.with(destination));
-    match rows.and_then(|((column, peer), change)| archive::stretch(reader, column, peer, first, change.sent.count)) {
+    match rows.and_then(|((column, peer), change)| stored::stretch(reader, column, peer, first, change.sent.count)) {
         Some(parcels) => Message::Credits(Box::new(CreditBundle { header, destination, parcels })),
         None => Message::Header(Box::new(header)),
     }

@@ -24,13 +24,13 @@ pub(crate) mod pool;
 mod selection;
 mod shares;
 
-use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::Token;
 use crate::epoch::EpochState;
 use crate::fetch::Missing;
 use crate::ports::Column;
+use crate::stored;
 use crate::timeouts::Wait;
 use backlog::Backlog;
 use delays::Delays;
@@ -125,13 +125,13 @@ impl Order {
 
     /// After a start: goes on from the newest cut with what is stored of the log beyond it.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
-        let cut = archive::decision(cx.reader, decided).map_or_else(LogHead::default, |decision| decision.value.log);
+        let cut = stored::decision(cx.reader, decided).map_or_else(LogHead::default, |decision| decision.value.log);
         self.log = Log::new(&cx.id.committee, cx.me().replica, cut);
-        if let Some(fixed) = archive::log_proof(cx.reader) {
+        if let Some(fixed) = stored::log_proof(cx.reader) {
             self.log.prove(fixed);
         }
         // An own vote makes room for the entries behind it.
-        for entry in archive::entries_from(cx.reader, cut.term, cut.end.position.saturating_add(1)) {
+        for entry in stored::entries_from(cx.reader, cut.term, cut.end.position.saturating_add(1)) {
             let link = Link::of(&entry.signed.header);
             self.log.take(link);
             if self.log.holds(link.point) {
@@ -140,11 +140,11 @@ impl Order {
                 cx.clocks.merge_within(cx.now, limit, Stamp::new(header.lamport, header.dense));
                 self.entries.insert(link.point.position, Arc::new(entry));
             }
-            for vote in archive::log_votes(cx.reader, cut.term, link.point.position) {
+            for vote in stored::log_votes(cx.reader, cut.term, link.point.position) {
                 self.log.count(&vote);
             }
         }
-        for report in archive::reports(cx.reader, Epoch(decided.0.saturating_add(1))) {
+        for report in stored::reports(cx.reader, Epoch(decided.0.saturating_add(1))) {
             self.log.resume(&LogReport { log: report.log, doubt: report.doubt });
         }
         self.look(cx);
@@ -204,10 +204,10 @@ impl Order {
         for certificate in known.cloned().collect::<Vec<_>>() {
             cx.send(from, Message::LogCertificate(Box::new(certificate)));
         }
-        for entry in archive::answer_entries(cx.reader, term, position, cx.id.params.answer_bytes) {
+        for entry in stored::answer_entries(cx.reader, term, position, cx.id.params.answer_bytes) {
             // This replica's vote may be what the asker lacks.
             let point = Link::of(&entry.signed.header).point;
-            let votes = archive::log_votes(cx.reader, term, point.position);
+            let votes = stored::log_votes(cx.reader, term, point.position);
             cx.send(from, Message::Entry(Box::new(entry), None));
             for vote in
                 votes.into_iter().filter(|vote| point.position > self.log.cut().end.position && vote.point == point)
@@ -238,8 +238,8 @@ impl Order {
     }
 }
 
-/// The row of an entry, as [`archive::entry`] reads it.
+/// The row of an entry, as [`stored::entry`] reads it.
 fn entry_row(entry: &Entry) -> crate::ports::Write {
     let header = &entry.signed.header;
-    archive::put(Column::Entry, archive::log_key(header.position, header.term), entry)
+    stored::put(Column::Entry, stored::log_key(header.position, header.term), entry)
 }

@@ -1,6 +1,5 @@
 //! The parts of a replica, and what needs several of them.
 
-use crate::archive;
 use crate::certify::Certify;
 use crate::context::{Cx, Voting};
 use crate::effect::Ignored;
@@ -8,6 +7,7 @@ use crate::epoch::{EpochState, schedule};
 use crate::fetch::{Fetcher, Missing};
 use crate::links::Links;
 use crate::order::Order;
+use crate::stored;
 use smt_types::evidence::Evidence;
 use smt_types::message::{Ask, Message, NodeId, Time};
 use std::collections::BTreeSet;
@@ -33,7 +33,7 @@ pub(crate) struct Parts {
 impl Parts {
     /// Rebuilds everything that is not in the ledger from the store.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
-        if let Some(reason) = archive::retired_at(cx.reader, &cx.id.retired_row()) {
+        if let Some(reason) = stored::retired_at(cx.reader, &cx.id.retired_row()) {
             cx.right.step_back(&reason);
         }
         cx.restore_misbehaviour();
@@ -42,7 +42,7 @@ impl Parts {
         self.links.restore(cx);
         self.certify.index.restore(cx);
         self.certify.restore(cx);
-        for report in archive::reports(cx.reader, self.epoch.current()) {
+        for report in stored::reports(cx.reader, self.epoch.current()) {
             self.certify.freeze(&report);
         }
         // What follows from the store is durable already. Only what it asks for is new, and timers ask again.
@@ -102,12 +102,12 @@ impl Parts {
             }
             Ask::Consumed { by, of, sent } => self.links.on_consumed(cx, from, by, of, sent),
             Ask::HandOvers(known) => {
-                archive::hand_overs_for(cx.reader, &known).into_iter().for_each(|message| cx.send(from, message));
+                stored::hand_overs_for(cx.reader, &known).into_iter().for_each(|message| cx.send(from, message));
             }
             _ if from.shard != here => {}
             Ask::Time(asked_us) => cx.send(from, Message::Time(Time { asked_us, now_us: cx.now })),
             Ask::Headers(epoch) => {
-                let headers = archive::headers(cx.reader, here, epoch, HEADERS_MAX);
+                let headers = stored::headers(cx.reader, here, epoch, HEADERS_MAX);
                 if headers.first().is_none_or(|first| first.header.epoch != epoch) {
                     let open = self.epoch.open_headers.range(epoch..).take(HEADERS_MAX);
                     for signed in open.filter_map(|(_, open)| open.signed.clone()) {
@@ -124,12 +124,12 @@ impl Parts {
             }
             Ask::Log(term, position) => self.order.answer(cx, from, term, position),
             Ask::Cut(epoch) => {
-                if let Some(decision) = archive::decision(cx.reader, epoch) {
+                if let Some(decision) = stored::decision(cx.reader, epoch) {
                     cx.send(from, Message::Decision(Box::new(decision)));
                 }
                 // The newest one shows how far there is to go.
                 for epoch in BTreeSet::from([epoch, self.epoch.shown]) {
-                    if let Some(header) = archive::header(cx.reader, here, epoch) {
+                    if let Some(header) = stored::header(cx.reader, here, epoch) {
                         cx.send(from, Message::Header(Box::new(header)));
                     }
                 }
@@ -143,7 +143,7 @@ impl Parts {
                 let records = self.records_of(cx, from.replica);
                 cx.send(from, Message::Records(Box::new(records)));
                 // Evidence is sent once, and whoever asks has been away. What needs the cut of its time to be checked is of no use by now.
-                for (evidence, by) in archive::evidence(cx.reader) {
+                for (evidence, by) in stored::evidence(cx.reader) {
                     if by != from.replica && !evidence.needs_cut() && evidence.is_of(&cx.id.committee) {
                         cx.send(from, Message::Evidence(Box::new(evidence)));
                     }

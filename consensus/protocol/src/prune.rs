@@ -3,9 +3,9 @@
 //! Everything that grows is filed by epoch, or found from something that is: paid debts ([`crate::index`]) lead to histories and look-ups by
 //! id, notes of forgotten batches to batches with their votes. So nothing has to be remembered of how far a deletion has come: whatever is older
 //! than the [`Horizon`] is deleted, in slices, also after a crash. The first write says from which epoch on everything is there
-//! ([`archive::pruned`]); readers take nothing of earlier ones for complete.
+//! ([`stored::pruned`]); readers take nothing of earlier ones for complete.
 //!
-//! A batch's number goes with it, and raises its gateway's watermark ([`archive::watermark`]). No number up to that is voted on again.
+//! A batch's number goes with it, and raises its gateway's watermark ([`stored::watermark`]). No number up to that is voted on again.
 //!
 //! What stays, however old: the newest record of each kind that this replica has signed, each gateway's newest batch, evidence, batches that are
 //! not forgotten, hand-overs and closing headers, the nodes of the history, credits that are not consumed, and the newest header of either side that
@@ -15,9 +15,9 @@ mod retention;
 
 pub use retention::{Retention, Written};
 
-use crate::archive::{self, shard_key};
 use crate::index::Owed;
 use crate::ports::{Column, Reader, Write};
+use crate::stored::{self, shard_key};
 use smt_types::batch::MAX_BATCH_PAYMENTS;
 use smt_types::committee::MAX_REPLICAS;
 use smt_types::log::Entry;
@@ -69,7 +69,7 @@ impl Horizon {
     #[must_use]
     pub fn new(reader: &dyn Reader, here: ShardAddress, decided: Epoch, retained: u64) -> Horizon {
         let whole = if retained == 0 { WHOLE_EPOCHS } else { retained };
-        let others = archive::remote_shards(reader).into_iter().map(|(shard, remote)| (shard, remote.newest));
+        let others = stored::remote_shards(reader).into_iter().map(|(shard, remote)| (shard, remote.newest));
         let newest: Vec<(ShardAddress, Epoch)> = others.chain([(here, decided)]).collect();
         let keeping =
             |epochs| newest.iter().map(|(shard, newest)| (*shard, Epoch(newest.0.saturating_sub(epochs)))).collect();
@@ -82,8 +82,8 @@ impl Horizon {
 
 /// The first position of the log that is in no cut before `epoch`; 0 if that is not known.
 fn first_position(reader: &dyn Reader, epoch: Epoch) -> u64 {
-    let Some(end) = archive::decision(reader, epoch).map(|decision| decision.value.log.end.position) else { return 0 };
-    match archive::log_cut(reader, end) {
+    let Some(end) = stored::decision(reader, epoch).map(|decision| decision.value.log.end.position) else { return 0 };
+    match stored::log_cut(reader, end) {
         Some((found, _, first, _)) if found == epoch => first,
         _ => end.saturating_add(1),
     }
@@ -117,14 +117,14 @@ impl Pruner {
 
     /// The next deletions, to be committed as one set, and before the next call. None when all that is left is younger than `horizon`.
     pub fn next(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
-        if archive::pruned(reader) < horizon.epoch {
+        if stored::pruned(reader) < horizon.epoch {
             // Rows that a cut still owes are written first: they need its batches.
             let unpaid = reader.range(Column::Unindexed, &[], &[], 1);
-            let is_paid = unpaid.first().is_none_or(|(key, _)| *key >= archive::epoch_key(horizon.epoch));
-            return if is_paid { vec![archive::put_pruned(horizon.epoch)] } else { Vec::new() };
+            let is_paid = unpaid.first().is_none_or(|(key, _)| *key >= stored::epoch_key(horizon.epoch));
+            return if is_paid { vec![stored::put_pruned(horizon.epoch)] } else { Vec::new() };
         }
-        if archive::thinned(reader) < horizon.whole {
-            return vec![archive::put_thinned(horizon.whole)];
+        if stored::thinned(reader) < horizon.whole {
+            return vec![stored::put_thinned(horizon.whole)];
         }
         // Index rows are found by what is in the batches, so those go later.
         let steps = [
@@ -182,8 +182,8 @@ impl Pruner {
         let rows = self.old(reader, Column::Voided, &[], horizon.epoch.0, SLICE_ROWS);
         self.pass(Column::Voided, &[], &rows);
         let both = |(key, _): Row| {
-            let id = key.last_chunk::<32>().map(|id| archive::delete(Column::Void, id.to_vec()));
-            id.into_iter().chain([archive::delete(Column::Voided, key)])
+            let id = key.last_chunk::<32>().map(|id| stored::delete(Column::Void, id.to_vec()));
+            id.into_iter().chain([stored::delete(Column::Voided, key)])
         };
         rows.into_iter().flat_map(both).collect()
     }
@@ -195,7 +195,7 @@ impl Pruner {
             return Vec::new();
         }
         // The first epochs of the committees, the newest first.
-        let closed = archive::hand_overs(reader, self.here).into_iter().rev();
+        let closed = stored::hand_overs(reader, self.here).into_iter().rev();
         let committees: Vec<Epoch> = closed.filter_map(|last| last.header.epoch.next()).chain([Epoch(0)]).collect();
         let mut newest: BTreeMap<(Epoch, ReplicaIndex), Option<BatchNumber>> = BTreeMap::new();
         let mut watermarks: BTreeMap<(Epoch, ReplicaIndex), BatchNumber> = BTreeMap::new();
@@ -205,30 +205,30 @@ impl Pruner {
             let note = digest.zip(<(ReplicaIndex, BatchNumber)>::from_bytes(&value, 16).ok());
             if let Some((digest, (gateway, number))) = note.filter(|(digest, _)| is_last_note(reader, &key, digest)) {
                 // None has it if another batch had the number first.
-                let has_it = |since: &Epoch| archive::number(reader, *since, gateway, number) == Some(digest);
+                let has_it = |since: &Epoch| stored::number(reader, *since, gateway, number) == Some(digest);
                 let since = committees.iter().copied().find(has_it);
                 let is_newest = since.is_some_and(|since| {
-                    let find = || archive::newest_number(reader, since, gateway);
+                    let find = || stored::newest_number(reader, since, gateway);
                     *newest.entry((since, gateway)).or_insert_with(find) == Some(number)
                 });
                 if is_newest {
                     // The gateway goes on from it, and may ask for what it has signed last. Looked at again with the next epochs.
-                    let later = archive::forgotten_key(horizon.epoch, &digest);
+                    let later = stored::forgotten_key(horizon.epoch, &digest);
                     writes.push(Write { column: Column::Forgotten, key: later, value: Some(value) });
                 } else {
                     writes.extend(batch_rows(reader, &digest));
                     if let Some(since) = since {
-                        writes.push(archive::delete(Column::Number, archive::number_key(since, gateway, number)));
-                        let stored = || archive::watermark(reader, since, gateway).unwrap_or_default();
+                        writes.push(stored::delete(Column::Number, stored::number_key(since, gateway, number)));
+                        let stored = || stored::watermark(reader, since, gateway).unwrap_or_default();
                         let watermark = watermarks.entry((since, gateway)).or_insert_with(stored);
                         *watermark = number.max(*watermark);
                     }
                 }
             }
-            writes.push(archive::delete(Column::Forgotten, key));
+            writes.push(stored::delete(Column::Forgotten, key));
         }
         let raise =
-            |((since, gateway), number)| archive::put(Column::Number, archive::watermark_key(since, gateway), &number);
+            |((since, gateway), number)| stored::put(Column::Number, stored::watermark_key(since, gateway), &number);
         writes.extend(watermarks.into_iter().map(raise));
         writes
     }
@@ -248,14 +248,14 @@ impl Pruner {
             }
             for (key, value) in rows {
                 let entry = Entry::from_bytes(&value, MAX_MESSAGE_BYTES).ok();
-                for (id, _, outcome) in entry.iter().flat_map(|entry| archive::outcomes(reader, entry)) {
+                for (id, _, outcome) in entry.iter().flat_map(|entry| stored::outcomes(reader, entry)) {
                     bytes = bytes.saturating_add(outcome.map_or(0, |answer| answer.len()));
-                    writes.push(archive::delete(Column::Outcome, id.0.0.to_vec()));
-                    writes.push(archive::delete(Column::Outcome, archive::notes_key(&id)));
+                    writes.push(stored::delete(Column::Outcome, id.0.0.to_vec()));
+                    writes.push(stored::delete(Column::Outcome, stored::notes_key(&id)));
                 }
-                writes.extend(entry.iter().flat_map(|entry| archive::delete_object_log(reader, entry)));
+                writes.extend(entry.iter().flat_map(|entry| stored::delete_object_log(reader, entry)));
                 bytes = bytes.saturating_add(value.len());
-                writes.push(archive::delete(Column::Entry, key));
+                writes.push(stored::delete(Column::Entry, key));
             }
         }
         writes
@@ -265,7 +265,7 @@ impl Pruner {
     fn take(&mut self, reader: &dyn Reader, column: Column, prefix: &[u8], end: u64) -> Vec<Write> {
         let rows = self.old(reader, column, prefix, end, SLICE_ROWS);
         self.pass(column, prefix, &rows);
-        rows.into_iter().map(|(key, _)| archive::delete(column, key)).collect()
+        rows.into_iter().map(|(key, _)| stored::delete(column, key)).collect()
     }
 
     fn cuts(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
@@ -280,13 +280,13 @@ impl Pruner {
                 self.pass(column, &[], &rows);
                 // A cut says what has become of the slots of its epoch, and is needed as long as there are payments of it.
                 let has_payments = |key: &[u8]| {
-                    let is_kept = key >= archive::epoch_key(horizon.epoch).as_slice();
+                    let is_kept = key >= stored::epoch_key(horizon.epoch).as_slice();
                     let owes =
                         || [Column::Unindexed, Column::Indexed].iter().any(|owed| reader.get(*owed, key).is_some());
                     column == Column::Cut && is_kept && owes()
                 };
                 let old = rows.into_iter().filter(|(key, _)| !has_payments(key));
-                let writes: Vec<Write> = old.map(|(key, _)| archive::delete(column, key)).collect();
+                let writes: Vec<Write> = old.map(|(key, _)| stored::delete(column, key)).collect();
                 if !writes.is_empty() {
                     return writes;
                 }
@@ -303,7 +303,7 @@ impl Pruner {
             let (next, consumed) = self.consumed.entry(*shard).or_default();
             while *next < end {
                 let left = usize::try_from(end.0.saturating_sub(next.0)).unwrap_or(usize::MAX);
-                let headers = archive::headers(reader, *shard, *next, left.min(SLICE_LONG));
+                let headers = stored::headers(reader, *shard, *next, left.min(SLICE_LONG));
                 *next = headers.last().and_then(|last| last.header.epoch.next()).map_or(end, |after| after.min(end));
                 let changes =
                     headers.iter().filter(|old| old.header.epoch < end).filter_map(|old| old.changes.with(here));
@@ -321,7 +321,7 @@ impl Pruner {
     fn headers(&mut self, reader: &dyn Reader, horizon: &Horizon) -> Vec<Write> {
         let changes = reader.range(Column::LastChange, &[], &[], usize::MAX);
         let ours = changes.iter().filter_map(|(_, value)| Some((self.here, Epoch::from_bytes(value, 8).ok()?)));
-        let theirs = archive::remote_shards(reader).into_iter().map(|(shard, remote)| (shard, remote.linked));
+        let theirs = stored::remote_shards(reader).into_iter().map(|(shard, remote)| (shard, remote.linked));
         let needed: BTreeSet<(ShardAddress, Epoch)> = ours.chain(theirs).collect();
         for (shard, _) in self.spared.extract_if(.., |spared| !needed.contains(spared)) {
             self.passed.remove(&(Column::Header, shard_key(shard)));
@@ -334,14 +334,14 @@ impl Pruner {
                     break;
                 }
                 self.pass(Column::Header, &prefix, &rows);
-                let epoch = |key: &[u8]| archive::number_of(key).map(Epoch);
+                let epoch = |key: &[u8]| stored::number_of(key).map(Epoch);
                 let is_spared = |epoch| needed.contains(&(*shard, epoch));
                 let spared = rows.iter().filter_map(|(key, _)| epoch(key)).filter(|epoch| is_spared(*epoch));
                 self.spared.extend(spared.map(|epoch| (*shard, epoch)));
                 let old = rows.into_iter().filter(|(key, _)| {
-                    epoch(key).is_none_or(|epoch| !is_spared(epoch) && !archive::has_hand_over(reader, *shard, epoch))
+                    epoch(key).is_none_or(|epoch| !is_spared(epoch) && !stored::has_hand_over(reader, *shard, epoch))
                 });
-                let writes: Vec<Write> = old.map(|(key, _)| archive::delete(Column::Header, key)).collect();
+                let writes: Vec<Write> = old.map(|(key, _)| stored::delete(Column::Header, key)).collect();
                 if !writes.is_empty() {
                     return writes;
                 }
@@ -354,19 +354,19 @@ impl Pruner {
 /// Whether a batch has not returned as a guest since the note with this key. If it has, it leaves another note when it is forgotten once more.
 fn is_last_note(reader: &dyn Reader, key: &[u8], digest: &Digest) -> bool {
     // In the order in which a batch moves, so that none is missed on its way.
-    let last = || reader.get(Column::Forgotten, &archive::last_forgotten_key(digest));
+    let last = || reader.get(Column::Forgotten, &stored::last_forgotten_key(digest));
     let is_passed =
-        |last: Vec<u8>| Epoch::from_bytes(&last, 8).is_ok_and(|last| *archive::forgotten_key(last, digest) <= *key);
+        |last: Vec<u8>| Epoch::from_bytes(&last, 8).is_ok_and(|last| *stored::forgotten_key(last, digest) <= *key);
     reader.get(Column::Live, &digest.0).is_none() && last().is_none_or(is_passed)
 }
 
 /// The deletions of a batch, with the votes and applied records for it.
 fn batch_rows(reader: &dyn Reader, digest: &Digest) -> Vec<Write> {
     let key = digest.0.to_vec();
-    let mut writes = vec![archive::delete(Column::Forgotten, archive::last_forgotten_key(digest))];
+    let mut writes = vec![stored::delete(Column::Forgotten, stored::last_forgotten_key(digest))];
     for (column, most) in [(Column::Applied, MAX_REPLICAS), (Column::Certificate, usize::from(MAX_BATCH_PAYMENTS))] {
-        writes.extend(reader.range(column, &key, &key, most).into_iter().map(|(key, _)| archive::delete(column, key)));
+        writes.extend(reader.range(column, &key, &key, most).into_iter().map(|(key, _)| stored::delete(column, key)));
     }
-    writes.push(archive::delete(Column::Batch, key));
+    writes.push(stored::delete(Column::Batch, key));
     writes
 }

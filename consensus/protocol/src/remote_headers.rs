@@ -1,11 +1,11 @@
 //! The certified headers of other shards (protocol.md 4.7). Those of this replica's triad arrive by gossip. All others arrive only when they
 //! change a channel between their shard and this one.
 
-use crate::archive::{self, RemoteShard};
 use crate::context::Cx;
 use crate::effect::Event;
 use crate::ports::Column;
 use crate::prune::HEADERS_MIN;
+use crate::stored::{self, RemoteShard};
 use smt_types::ShardAddress;
 use smt_types::header::CertifiedHeader;
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,7 +23,7 @@ impl RemoteHeaders {
     /// with history. The exception is the newest one that lists the channels with this shard, which peers may request.
     pub(crate) fn take(&mut self, cx: &mut Cx<'_>, certified: &CertifiedHeader) -> bool {
         let (shard, epoch) = (certified.header.shard, certified.header.epoch);
-        if let Some(known) = archive::header(cx.reader, shard, epoch) {
+        if let Some(known) = stored::header(cx.reader, shard, epoch) {
             // More of its replicas are faulty than its committee bears. Nothing here can mend that.
             if known.header != certified.header && self.forked.insert(shard) {
                 cx.event(Event::OtherForked(shard, epoch));
@@ -38,12 +38,12 @@ impl RemoteHeaders {
             remote.consumed = remote.consumed.max(change.received.count);
         }
         let is_old = epoch.0.saturating_add(HEADERS_MIN) < remote.newest.0 && epoch != remote.linked;
-        let row = archive::put(Column::Other, archive::shard_key(shard), remote);
+        let row = stored::put(Column::Other, stored::shard_key(shard), remote);
         if *remote != before {
             cx.write(row);
         }
         if !is_old {
-            cx.write(archive::put(Column::Header, archive::shard_number_key(shard, epoch.0), certified));
+            cx.write(stored::put(Column::Header, stored::shard_number_key(shard, epoch.0), certified));
         }
         !is_old
     }
@@ -60,6 +60,6 @@ impl RemoteHeaders {
 
     /// After a start.
     pub(crate) fn restore(&mut self, cx: &Cx<'_>) {
-        self.known = archive::remote_shards(cx.reader);
+        self.known = stored::remote_shards(cx.reader);
     }
 }

@@ -28,7 +28,6 @@
 pub use crate::context::Voting;
 pub use crate::peer_clocks::ClockStatus;
 
-use crate::archive;
 use crate::certify::Certify;
 use crate::clocks::Clocks;
 use crate::config::Config;
@@ -45,6 +44,7 @@ use crate::peer_clocks::PeerClocks;
 use crate::planted::{Bug, planted};
 use crate::ports::{Ledger, Reader};
 use crate::right_to_vote::on_met;
+use crate::stored;
 use crate::timeouts::RoundTrips;
 use crate::verify::VerifiedMessage;
 use smt_types::clock::MAX_DRIFT_US;
@@ -86,7 +86,7 @@ impl<L: Ledger> Replica<L> {
             return None;
         }
         let genesis = network.genesis_headers.get(usize::try_from(seat.shard.index()).ok()?)?.clone();
-        let known = archive::succession(reader, &first);
+        let known = stored::succession(reader, &first);
         let passed = known.hand_overs().filter(|hand_over| hand_over.header.epoch <= ledger.epoch());
         let succession = Succession::restore(first, passed.cloned());
         let committee = succession.newest().clone();
@@ -197,7 +197,7 @@ impl<L: Ledger> Replica<L> {
         let (parts, mut cx) = self.split(now, reader, effects);
         let Some(succession) = parts.hand_over(&mut cx) else { return };
         let (id, committee) = (&mut self.id, succession.newest().clone());
-        let stored = archive::succession(reader, succession.at(smt_types::Epoch(0)));
+        let stored = stored::succession(reader, succession.at(smt_types::Epoch(0)));
         // The hand-over that this step has made is not in the store yet.
         let known = if stored.newest().since() > committee.since() { &stored } else { &succession };
         let (node, voting) = role(id.seat, &id.signer.key(), &committee, known, reader);
@@ -274,7 +274,7 @@ fn is_newer_than_seat(seat: ReplicaIndex, key: &PublicKey, known: &Succession, r
     let without = known.committees().zip(known.hand_overs()).filter(|(closed, _)| !closed.seats(seat, key));
     // A key of genesis has had its seat since time 0.
     let seated_us = without.map(|(_, last)| last.header.dense.time_us.saturating_add(MAX_DRIFT_US)).max().unwrap_or(0);
-    archive::held_since(reader, key).is_some_and(|held_us| held_us > seated_us)
+    stored::held_since(reader, key).is_some_and(|held_us| held_us > seated_us)
 }
 
 /// Why a message is not for this replica as it stands, whatever it says.

@@ -1,11 +1,11 @@
 //! The right to vote (protocol.md 5.3). After a start a replica asks its peers which of its own records they hold. If its store lacks one, the store
 //! was lost or restored from a copy, or the key runs twice, and the replica never votes again.
 
-use crate::archive;
 use crate::certify::settle::check_own_applied;
 use crate::context::{Cx, Timer, Voting};
 use crate::effect::Event;
 use crate::parts::Parts;
+use crate::stored;
 use smt_types::cut::Phase;
 use smt_types::evidence::SignedBatchHeader;
 use smt_types::message::{Ask, Message, NodeId, Records};
@@ -31,25 +31,25 @@ impl Parts {
             check_own_applied(cx, applied);
         }
         if let Some(report) = &records.report
-            && !archive::was_deleted(cx.reader, report.epoch)
-            && archive::report(cx.reader, report.epoch, report.view).is_none_or(|mine| mine.digest() != report.digest())
+            && !stored::was_deleted(cx.reader, report.epoch)
+            && stored::report(cx.reader, report.epoch, report.view).is_none_or(|mine| mine.digest() != report.digest())
         {
             cx.lost_record("a report");
         }
         for vote in records.cut_votes.iter() {
-            let mine = archive::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase);
+            let mine = stored::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase);
             // A store that keeps its last epochs alone has newer votes. One that was lost, or copied before, has not.
             let is_old = || {
-                archive::was_deleted(cx.reader, vote.epoch)
-                    || archive::seen(cx.reader, cx.me().replica).is_some_and(|newest| newest.epoch > vote.epoch)
+                stored::was_deleted(cx.reader, vote.epoch)
+                    || stored::seen(cx.reader, cx.me().replica).is_some_and(|newest| newest.epoch > vote.epoch)
             };
             if mine.as_ref().map_or_else(|| !is_old(), |mine| mine.value != vote.value) {
                 cx.lost_record("a cut vote");
             }
         }
         if let Some(change) = &records.view_change
-            && !archive::was_deleted(cx.reader, change.epoch)
-            && !archive::view_changes(cx.reader, change.epoch).iter().any(|c| c.view == change.view)
+            && !stored::was_deleted(cx.reader, change.epoch)
+            && !stored::view_changes(cx.reader, change.epoch).iter().any(|c| c.view == change.view)
         {
             cx.lost_record("a view change");
         }
@@ -126,11 +126,11 @@ impl Parts {
         let mut cut_votes: Vec<_> = live.collect();
         if cut_votes.is_empty() {
             // Just after a cut, or if the asker was away for long, memory holds nothing of it. Its newest vote in a decided cut is stored.
-            cut_votes.extend(archive::seen(reader, asker).filter(|vote| vote.committee == cx.id.committee.digest()));
+            cut_votes.extend(stored::seen(reader, asker).filter(|vote| vote.committee == cx.id.committee.digest()));
         }
         let stored = batch.is_none().then(|| cx.newest_number(asker)).flatten();
         let stored = stored.and_then(|number| cx.numbered(asker, number));
-        let stored = stored.and_then(|digest| archive::batch(reader, &digest)).map(|(batch, _)| batch);
+        let stored = stored.and_then(|digest| stored::batch(reader, &digest)).map(|(batch, _)| batch);
         let batch = batch.or(stored.as_ref());
         let (log_vote, entry) = self.order.records_of(asker);
         Records {

@@ -1,8 +1,8 @@
 //! The committees of all shards, as far as hand-overs have shown them (protocol.md 10.3).
 
-use crate::archive;
 use crate::config::Network;
 use crate::ports::Reader;
+use crate::stored;
 use crate::verify::verified::Refused;
 use smt_types::message::Ask;
 use smt_types::{Bounded, Checker, Committee, Epoch, HandOver, ShardAddress, SnapshotHeader, Succession};
@@ -49,7 +49,7 @@ impl Roster {
     /// Learns the hand-overs in a store.
     pub fn restore(&self, reader: &dyn Reader) {
         let genesis: Vec<Arc<Committee>> = self.read().values().map(|known| known.at(Epoch(0)).clone()).collect();
-        genesis.iter().for_each(|genesis| self.learn(archive::succession(reader, genesis)));
+        genesis.iter().for_each(|genesis| self.learn(stored::succession(reader, genesis)));
     }
 
     /// The committees of a shard.

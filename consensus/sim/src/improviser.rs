@@ -7,8 +7,8 @@ use crate::forge;
 use crate::keys::StandIn;
 use crate::random::Random;
 use crate::shape::Shape;
-use smt_consensus::archive;
 use smt_consensus::ports::{Column, Write};
+use smt_consensus::stored;
 use smt_types::batch::{self, Batch, BatchHeader};
 use smt_types::message::{Message, NodeId, Records};
 use smt_types::vote::{Applied, Vote};
@@ -266,8 +266,8 @@ impl Improviser {
         let leaves: Vec<Digest> = self.last.iter().map(SignedPayment::leaf).collect();
         let dense = DenseTime { time_us: now, ..self.template.dense };
         let header = BatchHeader { root: batch::root(&leaves), count: leaves.len() as u16, dense, ..self.template };
-        let (digest, key) = (header.digest(), archive::number_key(Epoch(0), header.gateway, header.number));
-        self.writes.push(archive::put(Column::Number, key, &digest));
+        let (digest, key) = (header.digest(), stored::number_key(Epoch(0), header.gateway, header.number));
+        self.writes.push(stored::put(Column::Number, key, &digest));
         let batch =
             Batch { header, signature: self.signer.sign(&digest), payments: Bounded::truncated(self.last.clone()) };
         self.batches.push(batch.clone());

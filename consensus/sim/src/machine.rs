@@ -5,7 +5,7 @@ use crate::shape::Shape;
 use crate::store::Store;
 use smt_consensus::config::{Config, Params};
 use smt_consensus::verify::Gate;
-use smt_consensus::{Event, Replica, Roster, archive};
+use smt_consensus::{Event, Replica, Roster, stored};
 use smt_ledger::{LedgerError, ShardLedger};
 use smt_types::message::{Ask, Message, NodeId};
 use smt_types::{Committee, Epoch, Reconfiguration, SeatChange};
@@ -57,7 +57,7 @@ impl Machine {
         roster.restore(store);
         self.gate = self.gate.clone().sharing(roster);
         let genesis = shape.network.committee(self.seat.shard).unwrap();
-        if self.next_keys.is_some() && self.is_rotated(archive::succession(store, genesis).newest()) {
+        if self.next_keys.is_some() && self.is_rotated(stored::succession(store, genesis).newest()) {
             self.keys = self.next_keys.take().unwrap();
         }
         let config = Config { node: self.seat, network: shape.network.clone(), params };

@@ -36,8 +36,8 @@ pub mod unlock;
 
 use crate::shape::Shape;
 use crate::store::Store;
-use smt_consensus::archive::{self, StoredHeader};
 use smt_consensus::ports::{Column, Reader as _, Write};
+use smt_consensus::stored::{self, StoredHeader};
 use smt_consensus::{Effect, Effects, Event, Stage};
 use smt_types::batch::Batch;
 use smt_types::credit::Credit;
@@ -81,8 +81,8 @@ impl Fact {
     #[must_use]
     pub fn is_in(&self, store: &Store) -> bool {
         let (column, key, bytes) = match self {
-            Fact::Cut(decision) => (Column::Cut, archive::epoch_key(decision.value.epoch), decision.to_bytes()),
-            Fact::Header(stored) => (Column::OwnHeader, archive::epoch_key(stored.header.epoch), stored.to_bytes()),
+            Fact::Cut(decision) => (Column::Cut, stored::epoch_key(decision.value.epoch), decision.to_bytes()),
+            Fact::Header(stored) => (Column::OwnHeader, stored::epoch_key(stored.header.epoch), stored.to_bytes()),
             Fact::Ran(id, record) => (Column::Outcome, id.clone(), record.clone()),
         };
         store.get(column, &key) == Some(bytes)
@@ -266,7 +266,7 @@ impl Watch {
 
     /// A replica's own vote on a batch counts once it is written, even if it has not left.
     fn own_vote(&mut self, node: NodeId, batch: &Digest, store: &Store) {
-        if let Some((_, Some(own))) = archive::batch(store, batch) {
+        if let Some((_, Some(own))) = stored::batch(store, batch) {
             self.votes.entry(*batch).or_default().insert(node.replica, own.bits);
         }
     }

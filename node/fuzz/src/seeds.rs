@@ -2,7 +2,7 @@
 
 use crate::targets::files::with_file;
 use crate::targets::wire::{SEED, dev};
-use smt_consensus::{Ledger as _, Write, archive, links};
+use smt_consensus::{Ledger as _, Write, links, stored};
 use smt_genesis::address_book::Place;
 use smt_genesis::keys::{ReplicaSecrets, ReplicaSeeds};
 use smt_genesis::operator::Operator;
@@ -107,8 +107,8 @@ fn build() -> State {
     let (shard, ledger) = (place.id.shard, place.replica.as_mut().unwrap().ledger_mut());
     ledger.hold();
     let (epoch, path) = (ledger.epoch(), smt_trie::KeyPath::new(&owners[0].address.0));
-    let header = archive::header(&place.store, shard, epoch).unwrap();
-    let head = ledger.held().unwrap().head(header, archive::decision(&place.store, epoch).unwrap());
+    let header = stored::header(&place.store, shard, epoch).unwrap();
+    let head = ledger.held().unwrap().head(header, stored::decision(&place.store, epoch).unwrap());
     let chunks = Tree::ALL.map(|tree| ledger.held_chunk(tree, &path).unwrap());
     let rows = place.store.rows();
     let rows = rows.map(|(column, key, value)| Write { column, key: key.to_vec(), value: Some(value.to_vec()) });
@@ -131,7 +131,7 @@ fn paths(lab: &Lab, paid: &SignedPayment) -> Vec<Vec<u8>> {
     // The other shards stand with their genesis: a path does not show what they hold.
     let mut headers = lab.shape.network.genesis_headers.clone();
     let epoch = ledger.epoch();
-    headers[0] = archive::header(store, shard, epoch).unwrap().header;
+    headers[0] = stored::header(store, shard, epoch).unwrap().header;
     let leaves: Vec<Field> = headers.iter().map(SnapshotHeader::poseidon).collect();
     let root = global_root(shard.level(), &leaves).unwrap();
     let place = light::Place::among(&headers, shard).unwrap();
@@ -309,7 +309,7 @@ fn answers() -> Vec<sync::Answer> {
 fn backlog() -> (Box<Outbox>, Stretch) {
     let (State { node, store, head, .. }, destination) = (state(), shape().shards[1]);
     let count = head.opening.links.with(destination).unwrap().sent.count;
-    let parcels = archive::stretch(store, smt_consensus::ports::Column::Outbox, destination, 0, count).unwrap();
+    let parcels = stored::stretch(store, smt_consensus::ports::Column::Outbox, destination, 0, count).unwrap();
     let shown_by = links::own_header_for(store, node.shard, destination);
     (Box::new(Outbox { destination, consumed: 0, shown_by }), parcels)
 }
@@ -338,10 +338,10 @@ fn payment() -> SignedPayment {
 /// Of the first payment in the simulated network.
 fn receipt() -> Receipt {
     let State { store, node, .. } = state();
-    let digest = archive::number(store, Epoch(0), node.replica, smt_types::BatchNumber(0)).unwrap();
-    let (batch, _) = archive::batch(store, &digest).unwrap();
+    let digest = stored::number(store, Epoch(0), node.replica, smt_types::BatchNumber(0)).unwrap();
+    let (batch, _) = stored::batch(store, &digest).unwrap();
     let leaves: Vec<Digest> = batch.payments.iter().map(SignedPayment::leaf).collect();
-    let applied = archive::applied(store, &digest).into_iter().filter(|record| record.bits.get(0)).take(2);
+    let applied = stored::applied(store, &digest).into_iter().filter(|record| record.bits.get(0)).take(2);
     let parts = applied.map(|record| AppliedPart {
         replica: record.replica,
         bits: record.bits,

@@ -8,7 +8,7 @@ use crate::handle::ReplicaHandle;
 use crate::job::Taken;
 use crate::peers::PeerBook;
 use smt_base::clock::Clock;
-use smt_consensus::archive;
+use smt_consensus::stored;
 use smt_gossip::Bytes;
 use smt_hierarchy::{Effect, Hierarchy, Input, Message};
 use smt_store::disk::Committed;
@@ -80,8 +80,8 @@ pub(super) struct Folding {
 fn stored(handle: &ReplicaHandle) -> Vec<CertifiedHeader> {
     let (here, reader) = (handle.node.shard, Committed(&handle.store));
     let triad = here.siblings().into_iter().flatten();
-    let others = triad.filter_map(|shard| archive::header(&reader, shard, archive::newest_of(&reader, shard)?));
-    let own = archive::header(&reader, here, Epoch(handle.status().epoch));
+    let others = triad.filter_map(|shard| stored::header(&reader, shard, stored::newest_of(&reader, shard)?));
+    let own = stored::header(&reader, here, Epoch(handle.status().epoch));
     others.chain(own).collect()
 }
 

@@ -1,7 +1,7 @@
 //! Reads account histories. Rows refer to a payment, which is stored in its batch or outbox.
 
 use smt_consensus::Reader;
-use smt_consensus::archive::{self, HistoryRow};
+use smt_consensus::stored::{self, HistoryRow};
 use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
 use smt_types::{Address, Amount, Batch, Canonical, Digest, Epoch, PaymentId, Seq};
 use std::collections::BTreeMap;
@@ -49,11 +49,11 @@ impl<'a> HistoryReader<'a> {
 
     /// The entry of a row; `None` if the row or its payment is damaged.
     pub fn entry(&mut self, key: &[u8], value: &[u8]) -> Option<HistoryEntry> {
-        let (epoch, out, _) = archive::read_history_key(key)?;
+        let (epoch, out, _) = stored::read_history_key(key)?;
         match HistoryRow::from_bytes(value, MAX_ROW_BYTES).ok()? {
             HistoryRow::Payment(digest, index) => {
                 let reader = self.reader;
-                let read = || archive::batch(reader, &digest).map(|(batch, _)| batch);
+                let read = || stored::batch(reader, &digest).map(|(batch, _)| batch);
                 let batch = self.batches.entry(digest).or_insert_with(read).as_ref()?;
                 let payment = &batch.payments.get(usize::from(index))?.payment;
                 let counterparty = if out { payment.payee } else { payment.payer.address() };
@@ -71,7 +71,7 @@ impl<'a> HistoryReader<'a> {
                 })
             }
             HistoryRow::Credit(source, number) => {
-                Some(of_credit(&archive::credit(self.reader, source, number)?, out, epoch))
+                Some(of_credit(&stored::credit(self.reader, source, number)?, out, epoch))
             }
             HistoryRow::Paid(credit) => Some(of_credit(&credit, out, epoch)),
             HistoryRow::Fees(account, amount) => Some(HistoryEntry {

@@ -23,7 +23,7 @@ use crate::sync::StateServer;
 use smt_base::clock::Clock;
 use smt_consensus::replica::Voting;
 use smt_consensus::verify::Gate;
-use smt_consensus::{Config, Network, Params, Replica, Roster, archive};
+use smt_consensus::{Config, Network, Params, Replica, Roster, stored};
 use smt_genesis::keys::ReplicaSecrets;
 use smt_gossip::{Multiaddr, NetworkTag, PeerId, SpawnError, SwarmConfig, keypair_from_seed};
 use smt_hierarchy::{self as folding, Hierarchy};
@@ -242,8 +242,8 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         // This is recorded for each key, because a store can be older than its use by a key: it may be imported, or be a follower's.
         let since_us = if from.is_first_start { 0 } else { from.clock.now().max(1) };
         let keys = std::iter::once(&from.secrets).chain(&from.next_secrets).map(ReplicaSecrets::key);
-        let new = keys.filter(|key| archive::held_since(&disk, key).is_none());
-        let rows: Vec<_> = new.map(|key| archive::put_held_since(&key, since_us)).collect();
+        let new = keys.filter(|key| stored::held_since(&disk, key).is_none());
+        let rows: Vec<_> = new.map(|key| stored::put_held_since(&key, since_us)).collect();
         readable(&disk)?;
         disk.push(rows);
         disk.commit(Durability::Synced).map_err(store_error)?;
@@ -261,7 +261,7 @@ fn check_root(from: &StartReplica, ledger: &ShardLedger, disk: &Disk) -> Result<
     let header = if epoch.0 == 0 {
         usize::try_from(node.shard.index()).ok().and_then(|i| from.network.genesis_headers.get(i)).map(|h| h.state)
     } else {
-        archive::own_header(disk, epoch).map(|stored| stored.header.state)
+        stored::own_header(disk, epoch).map(|stored| stored.header.state)
     };
     let want = header.unwrap_or(Digest::ZERO);
     if got == want { Ok(()) } else { Err(StartError::Root { node, dir: from.dir.clone(), epoch: epoch.0, got, want }) }

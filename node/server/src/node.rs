@@ -8,7 +8,7 @@ use crate::freshness::Behind;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{MethodDef, Needs};
 use smt_api::wire::{AddressText, ShardWord};
-use smt_consensus::{Replica, archive};
+use smt_consensus::{Replica, stored};
 use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
 use smt_replica::ReplicaHandle;
@@ -135,7 +135,7 @@ impl Node {
     /// A shard's certified header of an epoch, if it is kept here. The genesis header needs no signatures.
     pub(crate) fn certified(&self, shard: ShardAddress, epoch: Epoch) -> Option<CertifiedHeader> {
         if epoch.0 > 0 {
-            return archive::header(&self.committed(), shard, epoch);
+            return stored::header(&self.committed(), shard, epoch);
         }
         let index = usize::try_from(shard.index()).ok()?;
         let header = self.view.network.genesis_headers.get(index)?.clone();
@@ -148,12 +148,12 @@ impl Node {
 
     /// The first epoch that is not being deleted.
     pub(crate) fn pruned(&self) -> Epoch {
-        archive::pruned(&self.committed())
+        stored::pruned(&self.committed())
     }
 
     /// The first epoch with all its payments; 0 if this node has all payments ever made.
     pub(crate) fn first_kept(&self) -> Epoch {
-        archive::first_kept(&self.committed())
+        stored::first_kept(&self.committed())
     }
 
     /// The error for an unknown payment.

@@ -19,7 +19,7 @@ use log::{Log, PAGE_BYTES};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, OperationRecord, QUOTA_PROGRAMS_MAX, ReadMode};
 use smt_api::wire::{Decimal, HexBytes};
-use smt_consensus::{Done, Unordered, archive};
+use smt_consensus::{Done, Unordered, stored};
 use smt_ledger::objects::{Attempt, LiveObjects, MAX_REGISTRY_FUEL, Pending, Queried, Selection, Touched};
 use smt_replica::job::Job;
 use smt_replica::operations::Outcome;
@@ -146,7 +146,7 @@ impl Objects {
             self.objects_with(object).await?;
         }
         let unknown = || RpcError::new(ErrorKind::UnknownOperation, format!("operation {id} has not run here"));
-        let (ordinal, _) = archive::outcome(&self.node.committed(), &id).ok_or_else(unknown)?;
+        let (ordinal, _) = stored::outcome(&self.node.committed(), &id).ok_or_else(unknown)?;
         self.newest_log().await?.operation_at(ordinal, object).ok_or_else(unknown)
     }
 
@@ -164,7 +164,7 @@ impl Objects {
         let from = params.from.map_or(0, |from| from.0).max(ordinal(1, 0));
         if let Some(before) = params.before {
             // The index would lead across a gap in the log as if nothing had happened in it.
-            let from = from.max(ordinal(archive::fetched_position(&self.node.committed()).saturating_add(1), 0));
+            let from = from.max(ordinal(stored::fetched_position(&self.node.committed()).saturating_add(1), 0));
             let log = self.newest_log().await?;
             return getters::run(Turn::Scans(object), move || log.page_back(object, from..before.0.min(end), limit))
                 .await?;

@@ -16,7 +16,7 @@ use anyhow::Context;
 use clap::Args;
 use serde_json::json;
 use smt_base::output;
-use smt_consensus::{Ledger as _, Network, archive};
+use smt_consensus::{Ledger as _, Network, stored};
 use smt_genesis::network_of;
 use smt_ledger::{LedgerError, ShardLedger};
 use smt_store::disk::Disk;
@@ -189,7 +189,7 @@ fn contents(store: Store, node: NodeId, network: &Network, batches: &Batches, fi
     let (epoch, root) = (ledger.epoch(), ledger.state_root());
     let own = |epoch: Epoch| match epoch {
         Epoch(0) => Some(genesis.clone()),
-        _ => archive::own_header(&disk, epoch).map(|stored| stored.header),
+        _ => stored::own_header(&disk, epoch).map(|stored| stored.header),
     };
     let Some(newest) = own(epoch) else {
         note(findings, "state", Err(format!("the header of the state's epoch {epoch} is missing")));
@@ -206,7 +206,7 @@ fn contents(store: Store, node: NodeId, network: &Network, batches: &Batches, fi
     }
     note(findings, "headers", headers(&disk, node, network, newest, own));
     note(findings, "payments", payments(&disk, batches));
-    if let Some(reason) = archive::retired(&disk) {
+    if let Some(reason) = stored::retired(&disk) {
         note(findings, "votes", Err(format!("this replica has stopped voting for good: {reason}")));
     }
     if let Some(error) = disk.failure() {
@@ -218,13 +218,13 @@ fn contents(store: Store, node: NodeId, network: &Network, batches: &Batches, fi
 fn seats(disk: &Disk, network: &Network) -> Option<Outcome> {
     let mut sound = 0usize;
     for genesis in &network.committees {
-        let (shard, stored) = (genesis.shard(), archive::hand_overs(disk, genesis.shard()));
+        let (shard, stored) = (genesis.shard(), stored::hand_overs(disk, genesis.shard()));
         if let Err(error) = Succession::verify(genesis.clone(), &stored, &RealChecker) {
             return Some(Err(format!("a hand-over of shard {shard} is invalid: {}", chain(&error))));
         }
         sound = sound.saturating_add(stored.len());
     }
-    match archive::rows(disk, Column::HandOver, &[], &[]).count() {
+    match stored::rows(disk, Column::HandOver, &[], &[]).count() {
         0 => None,
         rows if rows == sound => Some(Ok(format!("{rows} hand-overs, each signed by the committee that it closes"))),
         rows => Some(Err(format!("only {sound} of {rows} hand-overs can be read"))),
@@ -234,16 +234,16 @@ fn seats(disk: &Disk, network: &Network) -> Option<Outcome> {
 /// Checks that the batches of each cut exist, from the first kept epoch on. Cuts that were fetched with their state
 /// have none.
 fn payments(disk: &Disk, batches: &Batches) -> Outcome {
-    let first = archive::first_kept(disk);
+    let first = stored::first_kept(disk);
     let mut cuts = 0u64;
-    for (key, value) in archive::rows(disk, Column::Cut, &[], &archive::epoch_key(first)) {
+    for (key, value) in stored::rows(disk, Column::Cut, &[], &stored::epoch_key(first)) {
         let decision = Decision::from_bytes(&value, MAX_MESSAGE_BYTES).map_err(|error| format!("a cut: {error}"))?;
         let epoch = decision.value.epoch;
-        if key != archive::epoch_key(epoch) {
+        if key != stored::epoch_key(epoch) {
             return Err(format!("the cut of epoch {epoch} is stored under another epoch"));
         }
         let lacking = decision.value.bits.iter().find(|entry| !batches.contains(&entry.header.0));
-        if let Some(entry) = lacking.filter(|_| !archive::is_fetched(disk, epoch)) {
+        if let Some(entry) = lacking.filter(|_| !stored::is_fetched(disk, epoch)) {
             return Err(format!("epoch {epoch}: batch {} is missing", entry.header));
         }
         cuts = cuts.saturating_add(1);
@@ -260,15 +260,15 @@ fn headers(
     newest: SnapshotHeader,
     own: impl Fn(Epoch) -> Option<SnapshotHeader>,
 ) -> Outcome {
-    let succession = archive::succession(disk, network.committee(node.shard).ok_or("no committee")?);
+    let succession = stored::succession(disk, network.committee(node.shard).ok_or("no committee")?);
     let top = newest.epoch;
-    let first = archive::first_kept(disk);
+    let first = stored::first_kept(disk);
     let (mut header, mut certified) = (newest, None);
     while header.epoch > Epoch(0) {
         let epoch = header.epoch;
         // The newest certificate is checked; the chain covers the older headers.
         if certified.is_none()
-            && let Some(found) = archive::header(disk, node.shard, epoch)
+            && let Some(found) = stored::header(disk, node.shard, epoch)
         {
             if found.header != header {
                 return Err(format!("epoch {epoch}: the committee has signed another header than this replica has"));
@@ -278,8 +278,8 @@ fn headers(
         }
         let before = Epoch(epoch.0.saturating_sub(1));
         let Some(previous) = own(before) else {
-            let older = archive::rows(disk, Column::OwnHeader, &[], &[]).next();
-            return match older.filter(|(key, _)| before >= first && *key < archive::epoch_key(epoch)) {
+            let older = stored::rows(disk, Column::OwnHeader, &[], &[]).next();
+            return match older.filter(|(key, _)| before >= first && *key < stored::epoch_key(epoch)) {
                 Some(_) => Err(format!("the header of epoch {before} is missing")),
                 None => Ok(signed(certified, top, &format!("epoch {epoch}, where this store begins"))),
             };

@@ -11,7 +11,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use clap::Args;
 use smt_base::output::{print, say};
 use smt_consensus::prune::{Horizon, Pruner};
-use smt_consensus::{Ledger as _, archive};
+use smt_consensus::{Ledger as _, stored};
 use smt_genesis::network_of;
 use smt_ledger::ShardLedger;
 use smt_server::tasks::prune::slice;
@@ -120,5 +120,5 @@ fn delete_old(node: NodeId, store: &Arc<Store>, decided: Epoch, retained: u64) -
     disk.commit(Durability::Synced)?;
     say(&format!("{rows} rows deleted; rewriting the tables without them"));
     store.compact();
-    Ok(archive::first_kept(&disk))
+    Ok(stored::first_kept(&disk))
 }

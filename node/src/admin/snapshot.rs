@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use smt_base::clock::Clock;
 use smt_base::output::{self, say};
 use smt_base::process;
-use smt_consensus::{Column, Ledger as _, Roster, archive, links};
+use smt_consensus::{Column, Ledger as _, Roster, links, stored};
 use smt_gossip::{Multiaddr, PeerAddr, SwarmConfig, SwarmHandle, keypair_from_seed};
 use smt_ledger::snapshot::{Coverage, Outbox};
 use smt_replica::disk_space::DISK_RESERVE_MIB;
@@ -237,13 +237,13 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
     let (mut replica, disk) = opened.context("to export from a running node, use --from")?.into_parts();
     replica.ledger_mut().hold();
     let (shard, epoch) = (node.shard, replica.decided());
-    let signed = archive::header(&disk, shard, epoch).zip(archive::decision(&disk, epoch));
+    let signed = stored::header(&disk, shard, epoch).zip(stored::decision(&disk, epoch));
     let (header, decision) = signed.with_context(|| {
         format!("the store has no certified header for its newest cut (epoch {}): run the node for a few seconds, then try again", epoch.0)
     })?;
     let ledger = replica.ledger();
     let head = ledger.held().context("no cut is held")?.head(header, decision);
-    let hand_overs = archive::hand_overs(&disk, shard).into_iter().filter(|hand_over| hand_over.header.epoch <= epoch);
+    let hand_overs = stored::hand_overs(&disk, shard).into_iter().filter(|hand_over| hand_over.header.epoch <= epoch);
     let succession = Succession::restore(committee, hand_overs);
     let mut output = Writer::begin(part, succession.hand_overs(), &head)?;
     let mut coverage = Coverage::new(head);
@@ -260,7 +260,7 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         while let missing = backlog.missing()
             && !missing.is_empty()
         {
-            let stretch = archive::stretch(&disk, Column::Outbox, link.peer, missing.start, missing.end);
+            let stretch = stored::stretch(&disk, Column::Outbox, link.peer, missing.start, missing.end);
             let Some(stretch) = stretch.filter(|stretch| backlog.take(stretch).is_ok()) else {
                 say(&format!("the store lacks the credits {missing:?} to shard {}, so they are left out", link.peer));
                 break;

@@ -195,7 +195,7 @@ impl Network {
         for source in sources {
             let source = &self.shards[*source];
             let with =
-                |number| smt_consensus::archive::parcel(&source.rows, smt_consensus::Column::Outbox, here, number);
+                |number| smt_consensus::stored::parcel(&source.rows, smt_consensus::Column::Outbox, here, number);
             let first = with(self.shards[own].ledger.cursor(source.header.shard).count);
             let parcels: Vec<_> = std::iter::successors(first, |parcel| with(parcel.after().count)).collect();
             consumed.push(SourceCount {

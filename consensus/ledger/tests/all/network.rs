@@ -10,9 +10,9 @@ use crate::common::{Owner, Random, genesis, owners, value};
 use crate::store::Store;
 
 use proptest::prelude::*;
-use smt_consensus::archive;
 use smt_consensus::ports::{Column, Known, Ledger, arrived};
 use smt_consensus::routes::Routes;
+use smt_consensus::stored;
 use smt_ledger::ShardLedger;
 use smt_types::clock::SierpinskiClock;
 use smt_types::credit::Parcel;
@@ -134,7 +134,7 @@ impl Network {
 
     /// Credits of `source` to `own` that its newest cut has numbered, read from its store.
     fn outbox(&self, source: &Shard, own: ShardAddress) -> Vec<Parcel> {
-        let with = |number| archive::parcel(&source.stores[0], Column::Outbox, own, number);
+        let with = |number| stored::parcel(&source.stores[0], Column::Outbox, own, number);
         std::iter::successors(with(0), |parcel| with(parcel.after().count)).collect()
     }
 

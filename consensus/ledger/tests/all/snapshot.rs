@@ -345,7 +345,7 @@ fn credits_on_their_way_come_along_and_false_ones_do_not() {
         store.write(writes);
     }
     let parcels =
-        smt_consensus::archive::stretch(&store, smt_consensus::Column::Outbox, THERE, 0, 2).unwrap().0.to_vec();
+        smt_consensus::stored::stretch(&store, smt_consensus::Column::Outbox, THERE, 0, 2).unwrap().0.to_vec();
     assert_eq!(parcels.len(), 2);
     let stretch = |parcels: &[Parcel]| Stretch(Bounded::truncated(parcels.to_vec()));
     let outbox = |destination, consumed| Outbox { destination, consumed, shown_by: Some(world.certified.clone()) };

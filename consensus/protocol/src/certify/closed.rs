@@ -3,11 +3,11 @@
 
 use super::settle::keep_applied;
 use super::{Certify, ClosedBatch};
-use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
 use crate::fetch::Missing;
+use crate::stored;
 use crate::timeouts::Wait;
 use smt_types::batch::Batch;
 use smt_types::message::{Ask, Message, NodeId};
@@ -50,7 +50,7 @@ impl Certify {
                 cx.arm(wait, Timer::Pending(slot));
             }
         }
-        let lacks_receipts = lacks_receipts(cx, &passed, &archive::applied(cx.reader, &digest));
+        let lacks_receipts = lacks_receipts(cx, &passed, &stored::applied(cx.reader, &digest));
         self.closed
             .insert(digest, ClosedBatch { gateway: header.gateway, number: header.number, passed, lacks_receipts });
     }
@@ -60,13 +60,13 @@ impl Certify {
         cx.ignore(Ignored::OtherCommittee);
         let fits =
             |batch: &Batch| (batch.header.committee, batch.header.count) == (applied.committee, applied.bits.count());
-        if !archive::batch(cx.reader, &applied.header).is_some_and(|(batch, _)| fits(&batch))
+        if !stored::batch(cx.reader, &applied.header).is_some_and(|(batch, _)| fits(&batch))
             || !keep_applied(cx, &applied)
         {
             return;
         }
         if let Some(closed) = self.closed.get_mut(&applied.header) {
-            let mut records = archive::applied(cx.reader, &applied.header);
+            let mut records = stored::applied(cx.reader, &applied.header);
             records.retain(|record| record.replica != applied.replica);
             records.push(applied);
             closed.lacks_receipts = lacks_receipts(cx, &closed.passed, &records);
@@ -81,7 +81,7 @@ impl Certify {
     /// Sends all applied records of a batch, if it is of a closed committee.
     pub(crate) fn send_closed_applied(&self, cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {
         if self.closed.contains_key(digest) {
-            for applied in archive::applied(cx.reader, digest) {
+            for applied in stored::applied(cx.reader, digest) {
                 cx.send(to, Message::Applied(Box::new(applied)));
             }
         }
@@ -90,7 +90,7 @@ impl Certify {
     /// Drops them all. `decided`: the newest cut.
     pub(super) fn forget_closed(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
         for (digest, ClosedBatch { gateway, number, .. }) in std::mem::take(&mut self.closed) {
-            cx.effects.writes.extend(archive::forget(&digest, (gateway, number), decided));
+            cx.effects.writes.extend(stored::forget(&digest, (gateway, number), decided));
         }
     }
 }

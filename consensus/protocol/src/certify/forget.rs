@@ -1,11 +1,11 @@
 //! How batches leave memory, come back as guests, and are read at a start (protocol.md 5.6).
 
 use super::{BatchState, Certify, Place, SlotState};
-use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
+use crate::stored;
 use crate::verify::verified::BatchPayments;
 use smt_types::batch::Batch;
 use smt_types::vote::{Vote, VotePart};
@@ -96,7 +96,7 @@ impl Certify {
             load.batches = load.batches.saturating_sub(1);
             load.payments = load.payments.saturating_sub(usize::from(header.count));
         }
-        cx.effects.writes.extend(archive::forget(&digest, (header.gateway, header.number), decided));
+        cx.effects.writes.extend(stored::forget(&digest, (header.gateway, header.number), decided));
         self.locks.store(cx, &state);
         self.slots.prefetch_values(&state.slots, SlotState::touch);
         for (index, (slot, id)) in (0u16..).zip(state.slots.iter().zip(&state.ids)) {
@@ -129,7 +129,7 @@ impl Certify {
 
     /// Takes in a batch that the next cut names and that gets no place in the window, with all that is stored of it.
     pub(crate) fn take_guest(&mut self, cx: &mut Cx<'_>, digest: Digest, batch: Batch) {
-        let (batch, vote) = archive::batch(cx.reader, &digest).unwrap_or((batch, None));
+        let (batch, vote) = stored::batch(cx.reader, &digest).unwrap_or((batch, None));
         let place = if planted(Bug::TakeEveryCertifiedBatch) { Place::Window } else { guest(cx) };
         self.restore_batch(cx, digest, batch, vote.clone(), place);
         if let Some(state) = self.batches.get_mut(&digest) {
@@ -142,10 +142,10 @@ impl Certify {
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>) {
         let me = cx.me().replica;
         self.locks.restore(cx);
-        for (key, value) in archive::rows(cx.reader, Column::Live, &[], &[]) {
+        for (key, value) in stored::rows(cx.reader, Column::Live, &[], &[]) {
             let Ok(bytes) = <[u8; 32]>::try_from(key.as_slice()) else { continue };
             let digest = Digest(bytes);
-            let Some((batch, vote)) = archive::batch(cx.reader, &digest) else { continue };
+            let Some((batch, vote)) = stored::batch(cx.reader, &digest) else { continue };
             if batch.header.committee == cx.id.committee.digest() || planted(Bug::CountOldCertificates) {
                 let place = if bool::from_bytes(&value, 1) == Ok(true) { Place::Window } else { guest(cx) };
                 self.restore_batch(cx, digest, batch, vote, place);
@@ -158,7 +158,7 @@ impl Certify {
         self.next_number = newest.and_then(BatchNumber::next).unwrap_or_default();
         // So do own stamps: the newest own batch may be forgotten without a cut above it, if its payments joined by other batches.
         let newest = newest.and_then(|number| cx.numbered(me, number));
-        if let Some((batch, _)) = newest.and_then(|digest| archive::batch(cx.reader, &digest)) {
+        if let Some((batch, _)) = newest.and_then(|digest| stored::batch(cx.reader, &digest)) {
             cx.clocks.merge_within(cx.now, Limit::Own, Stamp::new(batch.header.lamport, batch.header.dense));
         }
     }
@@ -186,7 +186,7 @@ impl Certify {
                 state.votes.insert(part.replica, part);
             }
         }
-        let applied = archive::applied(cx.reader, &digest);
+        let applied = stored::applied(cx.reader, &digest);
         if let Some(state) = self.batches.get_mut(&digest) {
             for record in applied {
                 if record.bits.count() == state.count() {
@@ -196,7 +196,7 @@ impl Certify {
             let quorum = cx.id.committee.quorum();
             state.finals = Bitmap::at_least(state.count(), quorum, state.applied.values().map(|record| &record.bits));
         }
-        for certificate in archive::certificates(cx.reader, &digest) {
+        for certificate in stored::certificates(cx.reader, &digest) {
             for vote in certificate.votes().filter(|vote| vote.replica != me) {
                 self.merge_vote(cx, vote);
             }

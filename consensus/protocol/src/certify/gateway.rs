@@ -3,12 +3,12 @@
 use super::pool::Pending;
 use super::thrifty::Spared;
 use super::{BatchState, Certify, Place, RETRY_DOUBLINGS};
-use crate::archive;
 use crate::clocks::Stamp;
 use crate::context::{Cx, Timer};
 use crate::effect::{Effect, Event, Ignored, Reject, Stage, Token};
 use crate::pacing;
 use crate::ports::{Ledger, Reader};
+use crate::stored;
 use crate::timeouts::Wait;
 use crate::verify::verified::{BatchPayments, Submission, Verified};
 use smt_types::batch::{self, Batch, BatchHeader};
@@ -55,7 +55,7 @@ impl Certify {
         if is_passed && self.index.joined(reader, id).is_some() {
             return Some(Stage::Snapshotted);
         }
-        if is_passed && archive::void(reader, id).is_some() {
+        if is_passed && stored::void(reader, id).is_some() {
             return Some(Stage::Void);
         }
         if self.is_final(slot, id) {

@@ -9,11 +9,11 @@
 //! A voter accepts only seqs that continue from the payer's next one, within one batch. So a payer has at most 1,024 sleeping locks.
 
 use super::{BatchState, Certify, RETRY_DOUBLINGS};
-use crate::archive;
 use crate::context::{Cx, Timer};
 use crate::fetch::Fetcher;
 use crate::planted::{Bug, planted};
 use crate::ports::{Column, Reader};
+use crate::stored;
 use crate::table::Table;
 use crate::timeouts::Wait;
 use smt_types::{Address, Bitmap, Digest, PaymentId, Seq, SignedPayment, Slot};
@@ -32,7 +32,7 @@ impl Locks {
     /// After a start: finds the payers with locks in the store, and wakes them.
     pub(super) fn restore(&mut self, cx: &mut Cx<'_>) {
         let mut from = Slot { payer: Address::default(), seq: Seq(0) };
-        while let Some(Slot { payer, .. }) = archive::next_lock(cx.reader, &from) {
+        while let Some(Slot { payer, .. }) = stored::next_lock(cx.reader, &from) {
             self.stored.insert(payer, ());
             self.wake(cx, payer);
             from = Slot { payer, seq: Seq(u64::MAX) };
@@ -41,7 +41,7 @@ impl Locks {
 
     /// The payment that the store holds as the lock of a slot. Other payers than those with such locks cost no read.
     pub(super) fn sleeping(&self, reader: &dyn Reader, slot: &Slot) -> Option<SignedPayment> {
-        self.has_stored(&slot.payer).then(|| archive::lock(reader, slot)).flatten()
+        self.has_stored(&slot.payer).then(|| stored::lock(reader, slot)).flatten()
     }
 
     fn has_stored(&self, payer: &Address) -> bool {
@@ -53,7 +53,7 @@ impl Locks {
         let open = state.locked.without(&state.passed);
         for (payment, _, slot) in open.iter().filter_map(|index| state.item(index)) {
             if !planted(Bug::DropLocksWithBatches) {
-                cx.write(archive::put(Column::Lock, archive::slot_key(&slot), payment));
+                cx.write(stored::put(Column::Lock, stored::slot_key(&slot), payment));
             }
             self.stored.insert(slot.payer, ());
             self.wake(cx, slot.payer);
@@ -84,11 +84,11 @@ impl Locks {
     /// Deletes a payer's locks on slots that cuts have passed. Returns the lowest seq that still has one in the store.
     fn delete_passed(&mut self, cx: &mut Cx<'_>, payer: Address) -> Option<Seq> {
         let mut from = self.has_stored(&payer).then_some(Slot { payer, seq: Seq(0) })?;
-        while let Some(slot) = archive::next_lock(cx.reader, &from).filter(|slot| slot.payer == payer) {
+        while let Some(slot) = stored::next_lock(cx.reader, &from).filter(|slot| slot.payer == payer) {
             if slot.seq >= cx.ledger.cut_seq(&payer) {
                 return Some(slot.seq);
             }
-            cx.write(archive::delete(Column::Lock, archive::slot_key(&slot)));
+            cx.write(stored::delete(Column::Lock, stored::slot_key(&slot)));
             from.seq = slot.seq.next()?;
         }
         self.stored.remove(&payer);

@@ -1,12 +1,12 @@
 //! Certificates, applying payments, applied records and finality (protocol.md 3.1, 5.1).
 
 use super::{BatchState, Certify, Need, Place, SlotState};
-use crate::archive;
 use crate::context::Cx;
 use crate::effect::{Event, Ignored, Stage};
 use crate::fetch::Fetcher;
 use crate::planted::{Bug, planted};
 use crate::ports::{ApplyError, Column};
+use crate::stored;
 use smallvec::SmallVec;
 use smt_types::batch::Batch;
 use smt_types::evidence::Evidence;
@@ -37,7 +37,7 @@ impl Certify {
             return true;
         }
         let is_named = need != Need::None || planted(Bug::TakeEveryCertifiedBatch);
-        match archive::batch(cx.reader, &digest) {
+        match stored::batch(cx.reader, &digest) {
             // Only a liar names a batch of a closed committee under the present one.
             Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => cx.ignore(Ignored::Unfit),
             Some((batch, _)) if is_named && self.certifies_open(cx, &batch, &certificate) => {
@@ -113,8 +113,8 @@ impl Certify {
             return;
         }
         let proof = Certificate { votes: Bounded::truncated(votes.into_values().collect()), ..certificate.clone() };
-        let key = archive::proof_key(&certificate.header, state.proofs.len());
-        cx.write(archive::put(Column::Certificate, key, &proof));
+        let key = stored::proof_key(&certificate.header, state.proofs.len());
+        cx.write(stored::put(Column::Certificate, key, &proof));
         state.proved.join(&new);
         state.proofs.push(proof);
     }
@@ -158,7 +158,7 @@ impl Certify {
             return;
         }
         if let Some(certificate) = self.certificate(&digest) {
-            cx.write(archive::put(Column::Certificate, digest.0.to_vec(), &certificate));
+            cx.write(stored::put(Column::Certificate, digest.0.to_vec(), &certificate));
         }
         self.dirty.insert(digest);
         self.on_certified(cx, digest, &fresh);
@@ -290,7 +290,7 @@ impl Certify {
             signature: Signature([0; 64]),
         };
         applied.signature = cx.id.signer.sign(&applied.digest());
-        cx.write(archive::put(Column::Applied, archive::applied_key(digest, me), &applied));
+        cx.write(stored::put(Column::Applied, stored::applied_key(digest, me), &applied));
         if !planted(Bug::SkipAppliedSync) {
             cx.sync();
         }
@@ -331,7 +331,7 @@ impl Certify {
             }
             return;
         }
-        match archive::batch(cx.reader, &applied.header) {
+        match stored::batch(cx.reader, &applied.header) {
             Some((batch, _)) if batch.header.committee != cx.id.committee.digest() => cx.ignore(Ignored::Unfit),
             Some(_) => {
                 cx.ignore(Ignored::Decided);
@@ -339,7 +339,7 @@ impl Certify {
             }
             None => {
                 cx.ignore(Ignored::NoBatch);
-                if applied.open_epoch > archive::pruned(cx.reader)
+                if applied.open_epoch > stored::pruned(cx.reader)
                     && let Some(early) = fetcher.hint(cx, applied.replica, applied.header)
                 {
                     early.applied.insert(applied.replica, applied);
@@ -362,8 +362,8 @@ impl Certify {
             return;
         }
         if applied.replica != cx.me().replica {
-            let key = archive::applied_key(&digest, applied.replica);
-            cx.write(archive::put(Column::Applied, key, &applied));
+            let key = stored::applied_key(&digest, applied.replica);
+            cx.write(stored::put(Column::Applied, key, &applied));
         }
         state.applied.insert(applied.replica, applied);
         let finals = Bitmap::at_least(state.count(), quorum, state.applied.values().map(|record| &record.bits));
@@ -409,8 +409,8 @@ impl Certify {
                 let proofs = state.proofs.iter().cloned();
                 (state.batch.clone(), self.certificate(digest).into_iter().chain(proofs).collect::<Vec<_>>())
             }
-            None => match archive::batch(cx.reader, digest) {
-                Some((batch, _)) => (batch, archive::certificates(cx.reader, digest)),
+            None => match stored::batch(cx.reader, digest) {
+                Some((batch, _)) => (batch, stored::certificates(cx.reader, digest)),
                 None => return,
             },
         };
@@ -422,7 +422,7 @@ impl Certify {
 
     /// A vote with our signature that somebody else holds: the store must have it.
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &Vote) {
-        let stored = archive::batch(cx.reader, &vote.header).and_then(|(_, own)| own);
+        let stored = stored::batch(cx.reader, &vote.header).and_then(|(_, own)| own);
         if stored.is_none() && cx.is_number_deleted(vote.gateway, vote.number) {
             // Vote and number are deleted together. The batch may have come again since.
             return;
@@ -437,12 +437,12 @@ impl Certify {
 
 /// An applied record with our signature that somebody else holds: the store must have it.
 pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
-    let mine = archive::applied_by(cx.reader, &applied.header, cx.me().replica);
+    let mine = stored::applied_by(cx.reader, &applied.header, cx.me().replica);
     let is_deleted = if planted(Bug::RetireForDeletedRecord) {
-        mine.is_none() && applied.open_epoch <= archive::pruned(cx.reader)
+        mine.is_none() && applied.open_epoch <= stored::pruned(cx.reader)
     } else {
         // A record that is here now says nothing of an older one, because a deleted batch can come back and be signed anew.
-        archive::was_applied_deleted(cx.reader, applied.open_epoch)
+        stored::was_applied_deleted(cx.reader, applied.open_epoch)
     };
     if !is_deleted && mine.is_none_or(|mine| !applied.bits.is_subset(&mine.bits)) {
         cx.lost_record("an applied record");
@@ -451,17 +451,17 @@ pub(crate) fn check_own_applied(cx: &mut Cx<'_>, applied: &Applied) {
 
 /// Stores an applied record of a batch that is not live, for receipts: the larger one if two come. Returns whether it did.
 pub(super) fn keep_applied(cx: &mut Cx<'_>, applied: &Applied) -> bool {
-    let known = archive::applied_by(cx.reader, &applied.header, applied.replica);
+    let known = stored::applied_by(cx.reader, &applied.header, applied.replica);
     let is_new = known.is_none_or(|known| extends(applied, &known));
     if is_new {
-        cx.write(archive::put(Column::Applied, archive::applied_key(&applied.header, applied.replica), applied));
+        cx.write(stored::put(Column::Applied, stored::applied_key(&applied.header, applied.replica), applied));
         cx.event(Event::LateRecord);
     }
     is_new
 }
 
 fn send_applied(cx: &mut Cx<'_>, to: NodeId, digest: &Digest) {
-    if let Some(applied) = archive::applied_by(cx.reader, digest, cx.me().replica) {
+    if let Some(applied) = stored::applied_by(cx.reader, digest, cx.me().replica) {
         cx.send(to, Message::Applied(Box::new(applied)));
     }
 }

@@ -1,13 +1,13 @@
 //! The voter: one vote per (gateway, number), ever (protocol.md 3.3, 5.1).
 
 use super::{BatchState, Certify, Need, Place};
-use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::Cx;
 use crate::effect::Ignored;
 use crate::fetch::{Early, Fetcher};
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
+use crate::stored;
 use crate::table::Table;
 use crate::timeouts::Wait;
 use crate::verify::verified::BatchPayments;
@@ -177,7 +177,7 @@ impl Certify {
             if entry.applied.is_none() && joined.is_some() {
                 (entry.applied, entry.credited) = (Some(id), true);
             }
-            entry.void |= passed && joined.is_none() && archive::void(cx.reader, &id).is_some();
+            entry.void |= passed && joined.is_none() && stored::void(cx.reader, &id).is_some();
             if entry.applied == Some(id) {
                 state.applied_here.set(index);
             }
@@ -204,14 +204,14 @@ impl Certify {
 
     fn store_number(&self, cx: &mut Cx<'_>, digest: &Digest) {
         let Some(state) = self.batches.get(digest) else { return };
-        let key = archive::number_key(cx.id.committee.since(), state.batch.header.gateway, state.batch.header.number);
-        cx.write(archive::put(Column::Number, key, digest));
+        let key = stored::number_key(cx.id.committee.since(), state.batch.header.gateway, state.batch.header.number);
+        cx.write(stored::put(Column::Number, key, digest));
     }
 
     pub(super) fn keep_batch(&self, cx: &mut Cx<'_>, digest: &Digest, vote: Option<Vote>) {
         let Some(state) = self.batches.get(digest) else { return };
-        cx.write(archive::put(Column::Batch, digest.0.to_vec(), &(&state.batch, &vote)));
-        cx.write(archive::put(Column::Live, digest.0.to_vec(), &(state.place == Place::Window)));
+        cx.write(stored::put(Column::Batch, digest.0.to_vec(), &(&state.batch, &vote)));
+        cx.write(stored::put(Column::Live, digest.0.to_vec(), &(state.place == Place::Window)));
     }
 
     /// Votes on a live batch. Batch and vote are one synced record, and the vote leaves after it.
@@ -344,7 +344,7 @@ impl Certify {
         if gateway == cx.me() {
             return;
         }
-        let Some((_, Some(vote))) = archive::batch(cx.reader, digest) else { return };
+        let Some((_, Some(vote))) = stored::batch(cx.reader, digest) else { return };
         let advice = match self.batches.contains_key(digest) {
             true => self.judge(cx, digest).1.into_iter().filter(|(index, _)| !vote.bits.get(*index)).collect(),
             false => Vec::new(),
@@ -364,7 +364,7 @@ impl Certify {
     fn two_batches(&mut self, cx: &mut Cx<'_>, batch: &Batch, other: Digest) {
         let stored = match self.batches.get(&other) {
             Some(state) => Some(state.batch.clone()),
-            None => archive::batch(cx.reader, &other).map(|(batch, _)| batch),
+            None => stored::batch(cx.reader, &other).map(|(batch, _)| batch),
         };
         if let Some(first) = stored {
             let signed = |b: &Batch| SignedBatchHeader { header: b.header.clone(), signature: b.signature };

@@ -4,7 +4,6 @@
 use super::EpochState;
 use super::value::{Held, check};
 use super::vote_keeper::{Counted, Opening};
-use crate::archive;
 use crate::clocks::Stamp;
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
@@ -12,6 +11,7 @@ use crate::order::failover::PATIENCE_MAX;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
+use crate::stored;
 use crate::timeouts::Wait;
 use smt_types::cut::{CutVote, Decision, Phase, PhaseCertificate, Proposal};
 use smt_types::evidence::Evidence;
@@ -81,7 +81,7 @@ impl Parts {
             || !self.epoch.is_proposer(cx.id, view)
             || self.epoch.proposals.contains_key(&view)
             || !self.epoch.reports.contains_key(&me)
-            || archive::cut_vote(cx.reader, epoch, view, Phase::Prepare).is_some()
+            || stored::cut_vote(cx.reader, epoch, view, Phase::Prepare).is_some()
         {
             return;
         }
@@ -111,7 +111,7 @@ impl Parts {
         };
         proposal.signature = cx.id.signer.sign(&proposal.digest());
         // Durable: a restarted proposer repeats it, and never gives its stamp to another value.
-        cx.write(archive::put(Column::Proposal, Vec::new(), &proposal));
+        cx.write(stored::put(Column::Proposal, Vec::new(), &proposal));
         cx.sync();
         cx.broadcast(Message::Proposal(Box::new(proposal.clone())));
         self.epoch.values.insert(proposal.value.digest(), proposal.value.clone());
@@ -218,7 +218,7 @@ impl Parts {
         {
             return;
         }
-        if archive::cut_vote(cx.reader, number, view, Phase::Prepare).is_some() {
+        if stored::cut_vote(cx.reader, number, view, Phase::Prepare).is_some() {
             return;
         }
         let lacking = proposal.value.bits.iter().find(|entry| !certify.holds_entry(entry));
@@ -263,8 +263,8 @@ impl Parts {
             signature: Signature([0; 64]),
         };
         vote.signature = cx.id.signer.sign(&vote.digest());
-        cx.write(archive::put(Column::CutVote, archive::phase_key(epoch, view, phase), &vote));
-        cx.write(archive::put(Column::Seen, vec![me.0], &vote));
+        cx.write(stored::put(Column::CutVote, stored::phase_key(epoch, view, phase), &vote));
+        cx.write(stored::put(Column::Seen, vec![me.0], &vote));
         cx.sync();
         cx.broadcast(Message::CutVote(Box::new(vote.clone())));
         self.count_cut_vote(cx, vote);
@@ -274,8 +274,8 @@ impl Parts {
     pub(crate) fn on_cut_vote(&mut self, cx: &mut Cx<'_>, from: NodeId, vote: CutVote) {
         if vote.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
-            let is_missing = archive::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase).is_none();
-            if is_missing && !archive::was_deleted(cx.reader, vote.epoch) {
+            let is_missing = stored::cut_vote(cx.reader, vote.epoch, vote.view, vote.phase).is_none();
+            if is_missing && !stored::was_deleted(cx.reader, vote.epoch) {
                 cx.lost_record("a cut vote");
             }
             return;
@@ -309,13 +309,13 @@ impl Parts {
         let Some(content) = self.epoch.values.get(&value) else { return };
         let prepared = self.epoch.keeper.prepare(certificate.clone());
         if prepared.is_highest {
-            cx.write(archive::put(Column::Prepared, archive::epoch_key(epoch), &(content, &certificate)));
+            cx.write(stored::put(Column::Prepared, stored::epoch_key(epoch), &(content, &certificate)));
             cx.sync();
         }
         if prepared.has_moved {
             self.epoch.begin_view(cx);
         }
-        if prepared.may_commit && cx.is_voting() && archive::cut_vote(cx.reader, epoch, view, Phase::Commit).is_none() {
+        if prepared.may_commit && cx.is_voting() && stored::cut_vote(cx.reader, epoch, view, Phase::Commit).is_none() {
             self.cast(cx, view, Phase::Commit, value);
         }
     }

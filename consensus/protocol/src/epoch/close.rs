@@ -1,11 +1,11 @@
 //! New keys for a seat, new rules and new budgets: one cut announces them, and they hold after the next (protocol.md 10).
 
 use super::EpochState;
-use crate::archive;
 use crate::context::{Cx, Identity, Timer};
 use crate::effect::{Event, Ignored};
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
+use crate::stored;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::cut::{PhaseCertificate, ViewChange};
 use smt_types::header::CertifiedHeader;
@@ -158,7 +158,7 @@ impl Parts {
     /// A hand-over of any shard.
     pub(crate) fn on_hand_over(&mut self, cx: &mut Cx<'_>, from: NodeId, hand_over: HandOver) {
         let (me, shard, epoch) = (cx.me(), hand_over.header.shard, hand_over.header.epoch);
-        if archive::has_hand_over(cx.reader, shard, epoch) {
+        if stored::has_hand_over(cx.reader, shard, epoch) {
             cx.ignore(Ignored::Known);
             return;
         }
@@ -184,12 +184,12 @@ impl Parts {
     /// This replica's committee has made its last cut. Returns the committees up to the next one, once the closing header is certified.
     pub(crate) fn hand_over(&mut self, cx: &mut Cx<'_>) -> Option<Succession> {
         let (here, closing) = (cx.me().shard, self.epoch.decided);
-        let mut hand_overs = archive::hand_overs(cx.reader, here);
+        let mut hand_overs = stored::hand_overs(cx.reader, here);
         hand_overs.retain(|hand_over| hand_over.header.epoch <= closing);
-        let certified = archive::header(cx.reader, here, closing);
+        let certified = stored::header(cx.reader, here, closing);
         match (hand_overs.last().filter(|last| last.header.epoch == closing), certified) {
             (Some(HandOver { header, signatures, .. }), None) => {
-                let changes = archive::own_header(cx.reader, closing)?.changes;
+                let changes = stored::own_header(cx.reader, closing)?.changes;
                 let certified = CertifiedHeader { header: header.clone(), changes, signatures: signatures.clone() };
                 self.header_is_certified(cx, certified);
             }
@@ -231,7 +231,7 @@ pub(crate) fn replaced_with(closing: Epoch) -> String {
 
 /// Stores a hand-over for ever.
 fn keep(cx: &mut Cx<'_>, hand_over: HandOver) {
-    cx.write(archive::put_hand_over(&hand_over));
+    cx.write(stored::put_hand_over(&hand_over));
     cx.sync();
     cx.event(Event::HandOver(Box::new(hand_over)));
 }

@@ -1,7 +1,6 @@
 //! Executing a decided cut (protocol.md 4.5).
 
 use super::OpenHeader;
-use crate::archive;
 use crate::certify::{Certify, Place, Position, SlotState};
 use crate::context::{Cx, Timer};
 use crate::effect::{Event, Ignored};
@@ -9,6 +8,7 @@ use crate::index::{JoinedPayment, Owed};
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::{Arrivals, Column, Joined, Known};
+use crate::stored;
 use crate::table::PREFETCH_MAX;
 use smt_types::cut::Decision;
 use smt_types::hash::{self, Domain};
@@ -81,7 +81,7 @@ impl Parts {
         for entry in decision.value.bits.iter() {
             // What this replica has forgotten it still has.
             if !self.certify.batches.contains_key(&entry.header)
-                && let Some((batch, _)) = archive::batch(cx.reader, &entry.header)
+                && let Some((batch, _)) = stored::batch(cx.reader, &entry.header)
             {
                 self.certify.take_guest(cx, entry.header, batch);
             }
@@ -140,11 +140,11 @@ impl Parts {
         let value = &decision.value;
         cx.effects.writes.append(&mut writes);
         let digest = value.digest();
-        cx.write(archive::put(Column::Cut, archive::epoch_key(value.epoch), &decision));
+        cx.write(stored::put(Column::Cut, stored::epoch_key(value.epoch), &decision));
         // For those who ask later what they have signed.
         let me = cx.me().replica;
         for vote in decision.commits.votes().filter(|vote| vote.replica != me) {
-            cx.write(archive::put(Column::Seen, vec![vote.replica.0], &vote));
+            cx.write(stored::put(Column::Seen, vec![vote.replica.0], &vote));
         }
         if planted(Bug::CloseAtOnce) {
             epoch.announced.clone_from(&value.announced);

@@ -1,11 +1,11 @@
 //! Snapshot headers: signed, certified, published (protocol.md 4.6).
 
 use super::{EpochState, OPEN_HEADERS_MAX, OpenHeader};
-use crate::archive::{self, StoredHeader};
 use crate::context::{Cx, Timer};
 use crate::effect::{Effect, Event, Ignored, Stage};
 use crate::parts::Parts;
 use crate::ports::Column;
+use crate::stored::{self, StoredHeader};
 use crate::timeouts::Wait;
 use smt_types::evidence::{Evidence, SignedHeader};
 use smt_types::header::{CertifiedHeader, HeaderSignature};
@@ -30,7 +30,7 @@ impl EpochState {
         }
         let stored =
             StoredHeader { header: open.header.clone(), changes: open.changes.clone(), signed: open.signed.clone() };
-        cx.write(archive::put(Column::OwnHeader, archive::epoch_key(epoch), &stored));
+        cx.write(stored::put(Column::OwnHeader, stored::epoch_key(epoch), &stored));
         // The cut and the header are one synced record: what was decided is never decided again.
         cx.sync();
         // In a step of its own: certifying reads the credits that this step has just written.
@@ -80,7 +80,7 @@ impl EpochState {
     /// Publishes a certified header if nobody else has.
     pub(crate) fn on_publish_timer(&mut self, cx: &mut Cx<'_>, epoch: Epoch) {
         if self.unpublished.remove(&epoch)
-            && let Some(header) = archive::header(cx.reader, cx.me().shard, epoch)
+            && let Some(header) = stored::header(cx.reader, cx.me().shard, epoch)
         {
             cx.out(Effect::Publish(Box::new(header)));
         }
@@ -99,7 +99,7 @@ impl Parts {
             cx.ignore(Ignored::OtherCommittee);
             return;
         }
-        if let Some(header) = archive::header(cx.reader, cx.me().shard, epoch) {
+        if let Some(header) = stored::header(cx.reader, cx.me().shard, epoch) {
             if header.header == signed.header {
                 cx.ignore(Ignored::Known);
                 // Whoever still sends it lacks the quorum.
@@ -190,7 +190,7 @@ impl Parts {
     pub(super) fn header_is_certified(&mut self, cx: &mut Cx<'_>, certified: CertifiedHeader) {
         let epoch = certified.header.epoch;
         let state = &mut self.epoch;
-        if let Some(known) = archive::header(cx.reader, cx.me().shard, epoch) {
+        if let Some(known) = stored::header(cx.reader, cx.me().shard, epoch) {
             state.open_headers.remove(&epoch);
             if known.header == certified.header {
                 cx.ignore(Ignored::Known);
@@ -200,7 +200,7 @@ impl Parts {
             return;
         }
         // A crash may have taken the certificate of a header that is no longer open: a peer's copy replaces it.
-        let stored = || archive::own_header(cx.reader, epoch).map(OpenHeader::from);
+        let stored = || stored::own_header(cx.reader, epoch).map(OpenHeader::from);
         let Some(open) = state.open_headers.remove(&epoch).or_else(stored) else { return };
         if open.header != certified.header {
             state.open_headers.insert(epoch, open);
@@ -210,8 +210,8 @@ impl Parts {
         state.shown = state.shown.max(epoch);
         let still_open = &state.open_headers;
         state.header_signatures.retain(|other, _| *other > epoch || still_open.contains_key(other));
-        let key = archive::shard_number_key(cx.me().shard, epoch.0);
-        cx.write(archive::put(Column::Header, key, &certified));
+        let key = stored::shard_number_key(cx.me().shard, epoch.0);
+        cx.write(stored::put(Column::Header, key, &certified));
         let mut by_batch: BTreeMap<Digest, Vec<(PaymentId, u16)>> = BTreeMap::new();
         for (id, (batch, index)) in open.joined {
             by_batch.entry(batch).or_default().push((id, index));

@@ -3,7 +3,6 @@
 use super::execute::PACE_US;
 use super::value::Held;
 use super::{EpochState, schedule};
-use crate::archive;
 use crate::certify::Certify;
 use crate::clocks::Stamp;
 use crate::context::{Cx, Timer};
@@ -12,6 +11,7 @@ use crate::order::log::LogReport;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
+use crate::stored;
 use smt_types::batch::BatchPath;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::evidence::{Evidence, Omission};
@@ -59,7 +59,7 @@ impl Parts {
     pub(super) fn sign_report(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
         let (number, view, me) = (epoch.current(), epoch.keeper.view(), cx.me().replica);
-        if let Some(stored) = archive::report(cx.reader, number, view) {
+        if let Some(stored) = stored::report(cx.reader, number, view) {
             cx.broadcast(Message::Report(Box::new(stored.clone())));
             epoch.take_report(stored);
             epoch.limit_signing(cx);
@@ -103,7 +103,7 @@ impl Parts {
         Stamp { lamport: report.lamport, dense: report.dense } = headers.fold(Stamp::new(lamport, dense), Stamp::join);
         report.signature = cx.id.signer.sign(&report.digest());
         certify.freeze(&report);
-        cx.write(archive::put(Column::Report, archive::view_key(number, view), &report));
+        cx.write(stored::put(Column::Report, stored::view_key(number, view), &report));
         cx.sync();
         cx.broadcast(Message::Report(Box::new(report.clone())));
         if !epoch.reports.contains_key(&me) {
@@ -131,8 +131,8 @@ impl Parts {
         let Parts { certify, epoch, .. } = self;
         if report.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
-            let is_missing = archive::report(cx.reader, report.epoch, report.view).is_none();
-            if is_missing && !archive::was_deleted(cx.reader, report.epoch) {
+            let is_missing = stored::report(cx.reader, report.epoch, report.view).is_none();
+            if is_missing && !stored::was_deleted(cx.reader, report.epoch) {
                 cx.lost_record("a report");
             }
             return;
@@ -147,7 +147,7 @@ impl Parts {
         if report.base != epoch.base {
             cx.ignore(Ignored::OtherBase);
             // The two headers of the last epoch name who signed both.
-            if let Some(header) = archive::header(cx.reader, cx.me().shard, epoch.decided) {
+            if let Some(header) = stored::header(cx.reader, cx.me().shard, epoch.decided) {
                 cx.send(from, Message::Header(Box::new(header)));
             }
             return;

@@ -1,11 +1,11 @@
 //! What a cut decides about contested slots (protocol.md 5.2: keep, void, wait).
 
-use crate::archive;
 use crate::certify::Certify;
 use crate::context::Cx;
 use crate::effect::{Event, Reject, Stage};
 use crate::planted::{Bug, planted};
 use crate::ports::Ledger;
+use crate::stored;
 use smt_types::report::{BatchBits, MAX_CONTESTED, Report};
 use smt_types::{Address, Bitmap, CutValue, Digest, PaymentId, Seq, Slot};
 use std::collections::BTreeMap;
@@ -96,7 +96,7 @@ impl Certify {
             if let Some(state) = self.batches.get_mut(&digest) {
                 state.decided_at = state.decided_at.max(value.epoch);
             }
-            cx.effects.writes.extend(archive::put_void(&id, (digest, index), value.epoch));
+            cx.effects.writes.extend(stored::put_void(&id, (digest, index), value.epoch));
             let payments = vec![(id, index)];
             cx.event(Event::Stages { stage: Stage::Void, batch: digest, epoch: value.epoch, payments });
         }

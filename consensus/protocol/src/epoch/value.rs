@@ -4,7 +4,6 @@ use super::EpochState;
 use super::execute::Named;
 use super::union::union;
 use super::vote_keeper::Opening;
-use crate::archive;
 use crate::certify::Certify;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Identity};
@@ -14,6 +13,7 @@ use crate::order::failover::{last_cut, next_cut};
 use crate::order::log::{Log, LogReport};
 use crate::planted::{Bug, planted};
 use crate::ports::CutError;
+use crate::stored;
 use smt_types::cut::Proposal;
 use smt_types::report::{BatchBits, MAX_PROPOSED_BYTES, Report, SourceCount};
 use smt_types::{Bounded, CutValue, LogHead, LogPoint, ReplicaIndex, Slot, View};
@@ -35,7 +35,7 @@ impl Certify {
         if let Some(state) = self.batches.get(&entry.header) {
             return !entry.bits.both(&state.passed).is_empty();
         }
-        archive::batch(cx.reader, &entry.header).is_some_and(|(batch, _)| {
+        stored::batch(cx.reader, &entry.header).is_some_and(|(batch, _)| {
             let slots = entry.bits.iter().filter_map(|index| batch.payments.get(usize::from(index)));
             slots.map(|signed| signed.payment.slot()).any(|slot| slot.seq < cx.ledger.cut_seq(&slot.payer))
         })

@@ -4,12 +4,12 @@
 //! at a steady pace within a view, and does not wait long for a proposer that is absent.
 
 use super::{EpochState, ViewTimer};
-use crate::archive;
 use crate::context::{Cx, Timer};
 use crate::effect::Ignored;
 use crate::parts::Parts;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
+use crate::stored;
 use crate::timeouts::Wait;
 use smt_types::cut::ViewChange;
 use smt_types::message::{Message, NodeId};
@@ -68,7 +68,7 @@ impl EpochState {
         let report = self.reports.get(&me).map(|report| Message::Report(Box::new(report.clone())));
         let proposal = self.proposals.get(&view).filter(|proposal| proposal.replica == me);
         let proposal = proposal.map(|proposal| Message::Proposal(Box::new(proposal.clone())));
-        let votes = archive::cut_votes(cx.reader, epoch).into_iter().filter(|vote| vote.view == view);
+        let votes = stored::cut_votes(cx.reader, epoch).into_iter().filter(|vote| vote.view == view);
         let votes = votes.map(|vote| Message::CutVote(Box::new(vote)));
         [change, report, proposal].into_iter().flatten().chain(votes).collect()
     }
@@ -131,7 +131,7 @@ impl Parts {
             signature: Signature([0; 64]),
         };
         change.signature = cx.id.signer.sign(&change.digest());
-        cx.write(archive::put(Column::ViewChange, archive::view_key(epoch, view), &change));
+        cx.write(stored::put(Column::ViewChange, stored::view_key(epoch, view), &change));
         cx.sync();
         cx.broadcast(self.epoch.view_change_message(change.clone()));
         self.take_view_change(change);
@@ -150,8 +150,8 @@ impl Parts {
     ) {
         if change.replica == cx.me().replica {
             cx.ignore(Ignored::Own);
-            let is_missing = !archive::view_changes(cx.reader, change.epoch).iter().any(|c| c.view == change.view);
-            if is_missing && !archive::was_deleted(cx.reader, change.epoch) {
+            let is_missing = !stored::view_changes(cx.reader, change.epoch).iter().any(|c| c.view == change.view);
+            if is_missing && !stored::was_deleted(cx.reader, change.epoch) {
                 cx.lost_record("a view change");
             }
             return;

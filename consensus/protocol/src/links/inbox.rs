@@ -9,12 +9,12 @@
 //! | from the point of `walk` up to its header | the store | verified backwards from that header |
 //! | up to a point that a cut names and that is not held | `fetched` | verified backwards from that point |
 
-use crate::archive;
 use crate::clocks::Stamp;
 use crate::context::Cx;
 use crate::effect::Event;
 use crate::planted::{Bug, planted};
 use crate::ports::Column;
+use crate::stored;
 use smt_types::credit::{Channel, Descent, MAX_PARCEL_CREDITS, Parcel, Stretch};
 use smt_types::header::CertifiedHeader;
 use smt_types::message::{Ask, Message, NodeId};
@@ -99,10 +99,10 @@ impl Inbox {
     /// Reads the inbox of an adjacent shard from the store. A walk that was under way begins again.
     pub(super) fn restore(cx: &mut Cx<'_>, source: ShardAddress) -> Inbox {
         let (cursor, held, mut headers) = (cx.ledger.cursor(source), VecDeque::new(), BTreeMap::new());
-        let row = cx.reader.get(Column::InboxTip, &archive::shard_key(source));
+        let row = cx.reader.get(Column::InboxTip, &stored::shard_key(source));
         let stored = row.and_then(|row| <(u64, Epoch)>::from_bytes(&row, row.len()).ok());
         if let Some((count, epoch)) = stored.filter(|(count, _)| *count > cursor.count) {
-            let header = archive::header(cx.reader, source, epoch);
+            let header = stored::header(cx.reader, source, epoch);
             headers.insert(count, header.as_ref().map_or(Proof { epoch, ..Proof::default() }, Proof::of));
         }
         let mut inbox = Inbox { source, cursor, held, headers, walk: None, next: None, fetched: None, stored_at: 0 };
@@ -254,15 +254,15 @@ impl Inbox {
     /// Writes consecutive parcels, and deletes those of any other chain that end among them.
     fn store(&self, cx: &mut Cx<'_>, parcels: &[Parcel]) {
         let (Some(first), Some(last)) = (parcels.first(), parcels.last()) else { return };
-        let end = archive::shard_number_key(self.source, last.after().count);
-        let mut from = archive::shard_number_key(self.source, first.before().count);
-        while let Some((key, _)) = cx.reader.range(Column::Inbox, &archive::shard_key(self.source), &from, 1).pop()
+        let end = stored::shard_number_key(self.source, last.after().count);
+        let mut from = stored::shard_number_key(self.source, first.before().count);
+        while let Some((key, _)) = cx.reader.range(Column::Inbox, &stored::shard_key(self.source), &from, 1).pop()
             && key < end
         {
             from = [key.as_slice(), &[0]].concat();
-            cx.write(archive::delete(Column::Inbox, key));
+            cx.write(stored::delete(Column::Inbox, key));
         }
-        parcels.iter().for_each(|parcel| cx.write(archive::put_parcel(Column::Inbox, self.source, parcel)));
+        parcels.iter().for_each(|parcel| cx.write(stored::put_parcel(Column::Inbox, self.source, parcel)));
     }
 
     /// Ends a walk that has reached the stored credits, and begins the next one. The reader does not show the parcels `just_stored` yet.
@@ -275,7 +275,7 @@ impl Inbox {
                 self.headers.pop_last();
             }
             self.headers.insert(walk.end, proof);
-            cx.write(archive::put(Column::InboxTip, archive::shard_key(self.source), &(walk.end, proof.epoch)));
+            cx.write(stored::put(Column::InboxTip, stored::shard_key(self.source), &(walk.end, proof.epoch)));
         }
         self.fill(cx, just_stored);
         if self.walk.is_none()
@@ -291,14 +291,13 @@ impl Inbox {
     fn fill(&mut self, cx: &mut Cx<'_>, just_stored: &[Parcel]) {
         let most = super::share(cx, self.source).saturating_add(MAX_PARCEL_CREDITS as u64);
         let (end, here) = (self.stored().min(self.cursor.count.saturating_add(most)), cx.me().shard);
-        let (prefix, from) =
-            (archive::shard_key(self.source), archive::shard_number_key(self.source, self.tip().count));
-        let mut rows = archive::rows(cx.reader, Column::Inbox, &prefix, &from);
+        let (prefix, from) = (stored::shard_key(self.source), stored::shard_number_key(self.source, self.tip().count));
+        let mut rows = stored::rows(cx.reader, Column::Inbox, &prefix, &from);
         while self.tip().count < end {
             let tip = self.tip();
             let recent = just_stored.get(just_stored.partition_point(|parcel| parcel.after().count <= tip.count));
             let parcel = recent.filter(|parcel| parcel.before().count <= tip.count).cloned().or_else(|| {
-                let (_, row) = rows.find(|(key, _)| archive::number_of(key) >= Some(tip.count))?;
+                let (_, row) = rows.find(|(key, _)| stored::number_of(key) >= Some(tip.count))?;
                 Parcel::from_bytes(&row, row.len()).ok()
             });
             let Some(parcel) = parcel.filter(|parcel| parcel.before() == tip) else {

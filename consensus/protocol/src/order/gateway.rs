@@ -3,10 +3,10 @@
 use super::Order;
 use super::load::{agreed_us, entry_time, is_paid};
 use super::pool::{Claim, Waiting};
-use crate::archive;
 use crate::context::{Cx, Timer};
 use crate::effect::{Done, Effect, Ignored, Token, Unordered};
 use crate::ports::LaneState;
+use crate::stored;
 use crate::timeouts::Wait;
 use crate::verify::Verified;
 use smt_types::message::{MAX_OPERATIONS, Message, NodeId};
@@ -64,7 +64,7 @@ impl Order {
         let state = match cx.ledger.lane(&key) {
             Some(state) if seq >= state.next && operation.is_timely(time_us) => state,
             state => {
-                let Some((ordinal, outcome)) = archive::outcome(cx.reader, &id) else {
+                let Some((ordinal, outcome)) = stored::outcome(cx.reader, &id) else {
                     return Err(why_not(cx, operation, state, time_us));
                 };
                 return Ok(Err(Done { id, ordinal, outcome }));
@@ -258,7 +258,7 @@ fn why_not(cx: &Cx<'_>, operation: &Operation, state: Option<LaneState>, time_us
     let Operation { seq, expires_us, .. } = *operation;
     let next = cx.ledger.next_seq(&operation.lane_id());
     // Outcomes come neither with a fetched state nor back once they are deleted.
-    let unless_forgotten = |why| match archive::outcomes_since_us(cx.reader) {
+    let unless_forgotten = |why| match stored::outcomes_since_us(cx.reader) {
         Some(since_us) if since_us <= expires_us.saturating_sub(LIFETIME_US) => why,
         _ => Unordered::Forgotten,
     };

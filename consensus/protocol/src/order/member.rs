@@ -6,7 +6,6 @@ use super::load::needs_cut;
 use super::log::{Counted, Link, OPEN_MAX, Taken, UNCUT_MAX};
 use super::pool::Waiting;
 use super::{Order, entry_row};
-use crate::archive;
 use crate::clocks::{Limit, Stamp};
 use crate::context::{Cx, Timer};
 use crate::effect::{Done, Effect, Ignored, Unordered};
@@ -15,6 +14,7 @@ use crate::executor::Results;
 use crate::pacing;
 use crate::planted::{Bug, planted};
 use crate::ports::{Column, Executed, Ran};
+use crate::stored;
 use crate::timeouts::Wait;
 use smt_types::cut::Phase;
 use smt_types::evidence::Evidence;
@@ -204,7 +204,7 @@ impl Order {
         let (committee, term, replica) = (cx.id.committee.digest(), self.log.cut().term, cx.me().replica);
         let mut vote = LogVote { committee, term, point, phase, replica, signature: UNSIGNED };
         vote.signature = cx.id.signer.sign(&vote.digest());
-        cx.write(archive::put(Column::LogVote, archive::log_vote_key(point.position, term, phase), &vote));
+        cx.write(stored::put(Column::LogVote, stored::log_vote_key(point.position, term, phase), &vote));
         if phase == Phase::Commit && !planted(Bug::ForgetPrepareVotes) {
             self.store_proof(cx);
         }
@@ -225,7 +225,7 @@ impl Order {
     /// Stores the newest quorum of prepare votes. Every vote that rests on it does so, since liars need not repeat theirs after a restart.
     pub(crate) fn store_proof(&self, cx: &mut Cx<'_>) {
         if let Some(fixed) = self.log.fixed() {
-            cx.write(archive::put(Column::LogVote, Vec::new(), fixed));
+            cx.write(stored::put(Column::LogVote, Vec::new(), fixed));
         }
     }
 
@@ -247,7 +247,7 @@ impl Order {
 
     /// This replica's votes for an entry, the later phase first.
     fn stored_votes(&self, cx: &Cx<'_>, point: LogPoint) -> Vec<LogVote> {
-        let votes = archive::log_votes(cx.reader, self.log.cut().term, point.position);
+        let votes = stored::log_votes(cx.reader, self.log.cut().term, point.position);
         votes.into_iter().rev().filter(|vote| vote.point == point).collect()
     }
 
@@ -266,7 +266,7 @@ impl Order {
     pub(crate) fn check_own_vote(&self, cx: &mut Cx<'_>, vote: &LogVote) {
         let cut = self.log.cut();
         let is_passed = vote.term < cut.term || vote.point.position <= cut.end.position;
-        let stored = archive::log_votes(cx.reader, vote.term, vote.point.position);
+        let stored = stored::log_votes(cx.reader, vote.term, vote.point.position);
         if !is_passed && !stored.iter().any(|own| own == vote) {
             cx.lost_record("a vote for the log");
         }
@@ -384,7 +384,7 @@ impl Order {
         }
         if after.end != before.end {
             let row = (value.epoch, before.end.position.saturating_add(1), before.term);
-            cx.write(archive::put(Column::LogCut, after.end.position.to_be_bytes().to_vec(), &row));
+            cx.write(stored::put(Column::LogCut, after.end.position.to_be_bytes().to_vec(), &row));
         }
         let mut open = self.entries.split_off(&after.end.position.saturating_add(1));
         if after.term == before.term {

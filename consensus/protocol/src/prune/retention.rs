@@ -4,8 +4,8 @@
 //! the files are small enough would always delete too much.
 
 use super::RETAINED_MIN;
-use crate::archive;
 use crate::ports::{Column, Reader, Write};
+use crate::stored;
 use smt_types::{Canonical, Epoch};
 
 /// Spans that are told apart. So less than a hundredth of the bytes goes too early, unless one epoch has more.
@@ -47,7 +47,7 @@ impl Written {
         let stored = reader.get(Column::Kept, WRITTEN).and_then(|row| Vec::from_bytes(&row, row.len()).ok());
         let evenly = || {
             const SPANS: u64 = SPANS_MAX as u64;
-            let epochs = decided.0.saturating_sub(archive::pruned(reader).0);
+            let epochs = decided.0.saturating_sub(stored::pruned(reader).0);
             let end = |later: u64| Epoch(decided.0.saturating_sub(epochs.saturating_mul(later) / SPANS));
             (0..SPANS).rev().map(|later| (end(later), bytes / SPANS)).collect()
         };
@@ -63,13 +63,13 @@ impl Written {
     /// Its record.
     #[must_use]
     pub fn write(&self) -> Write {
-        archive::put(Column::Kept, WRITTEN.to_vec(), &self.spans)
+        stored::put(Column::Kept, WRITTEN.to_vec(), &self.spans)
     }
 
     /// Deletes the record, when a replica stops counting.
     #[must_use]
     pub fn delete() -> Write {
-        archive::delete(Column::Kept, WRITTEN.to_vec())
+        stored::delete(Column::Kept, WRITTEN.to_vec())
     }
 
     /// So many more `bytes` have been written by the time of the cut of `decided`.

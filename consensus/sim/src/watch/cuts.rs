@@ -4,7 +4,7 @@ use crate::hold;
 use crate::shape::Shape;
 use crate::store::Store;
 use crate::watch::{Check, Watch};
-use smt_consensus::archive::StoredHeader;
+use smt_consensus::stored::StoredHeader;
 use smt_types::batch::BatchHeader;
 use smt_types::cut::Decision;
 use smt_types::message::NodeId;

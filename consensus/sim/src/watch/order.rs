@@ -7,7 +7,7 @@ use crate::hold;
 use crate::store::Store;
 use crate::watch::{Check, Watch};
 use smt_consensus::ports::{Column, Write};
-use smt_consensus::{Replica, archive};
+use smt_consensus::{Replica, stored};
 use smt_ledger::ShardLedger;
 use smt_types::cut::Proposal;
 use smt_types::log::{Entry, LogVote};
@@ -65,7 +65,7 @@ impl Watch {
     /// A replica starts from its store.
     pub fn starts(&mut self, replica: &Replica<ShardLedger>, store: &Store) {
         let (node, current) = ((replica.me(), replica.committee().digest()), Epoch(replica.decided().0 + 1));
-        let suspects = archive::reports(store, current).iter().any(|report| report.doubt);
+        let suspects = stored::reports(store, current).iter().any(|report| report.doubt);
         self.ordered.suspecting.remove(&node);
         if suspects {
             self.ordered.suspecting.insert(node, current);
@@ -92,7 +92,7 @@ impl Watch {
                     }
                 }
                 Column::Cut => {
-                    let stays = |epoch: Epoch| write.key < archive::epoch_key(epoch);
+                    let stays = |epoch: Epoch| write.key < stored::epoch_key(epoch);
                     self.ordered.suspecting.retain(|(other, _), epoch| *other != node || stays(*epoch));
                 }
                 Column::LogVote if !write.key.is_empty() => {

@@ -5,8 +5,8 @@
 use crate::hold;
 use crate::store::Store;
 use crate::watch::Check;
-use smt_consensus::archive::{self, StoredHeader};
 use smt_consensus::ports::Column;
+use smt_consensus::stored::{self, StoredHeader};
 use smt_types::cut::Phase;
 use smt_types::log::LogVote;
 use smt_types::message::{Message, NodeId};
@@ -53,7 +53,7 @@ impl Records {
     fn log_vote(&mut self, from: NodeId, vote: &LogVote, store: &Store) -> Check {
         let (term, position, phase) = (vote.term, vote.point.position, vote.phase);
         let held =
-            store.durable(Column::LogVote, &archive::log_vote_key(position, term, phase)) == Some(&vote.to_bytes());
+            store.durable(Column::LogVote, &stored::log_vote_key(position, term, phase)) == Some(&vote.to_bytes());
         hold!(NAME, held, "{from} sends a vote for entry {position} of term {term} that a crash would lose");
         self.once(from, Slot::LogVote(term, position, phase), vote.digest())
     }
@@ -77,26 +77,26 @@ impl Records {
                 own.map_or(Ok(()), |vote| self.vote(from, &vote, store))
             }
             Message::Applied(applied) if applied.replica == me => {
-                let stored = store.durable(Column::Applied, &archive::applied_key(&applied.header, me));
+                let stored = store.durable(Column::Applied, &stored::applied_key(&applied.header, me));
                 let stored = stored.and_then(|bytes| Applied::from_bytes(bytes, usize::MAX).ok());
                 let held = stored.is_some_and(|record| applied.bits.is_subset(&record.bits));
                 hold!(NAME, held, "{from} sends an applied record for {} that a crash would lose", applied.header);
                 self.once(from, Slot::Applied(applied.header, applied.bits.clone()), applied.digest())
             }
             Message::Report(report) if report.replica == me => {
-                let held = store.durable(Column::Report, &archive::view_key(report.epoch, report.view))
+                let held = store.durable(Column::Report, &stored::view_key(report.epoch, report.view))
                     == Some(&report.to_bytes());
                 hold!(NAME, held, "{from} sends a report for {}/{} that a crash would lose", report.epoch, report.view);
                 self.once(from, Slot::Report(report.epoch, report.view), report.digest())
             }
             Message::CutVote(vote) if vote.replica == me => {
-                let key = archive::phase_key(vote.epoch, vote.view, vote.phase);
+                let key = stored::phase_key(vote.epoch, vote.view, vote.phase);
                 let held = store.durable(Column::CutVote, &key) == Some(&vote.to_bytes());
                 hold!(NAME, held, "{from} sends a cut vote for {}/{} that a crash would lose", vote.epoch, vote.view);
                 self.once(from, Slot::CutVote(vote.epoch, vote.view, vote.phase), vote.digest())
             }
             Message::ViewChange(change, _) if change.replica == me => {
-                let held = store.durable(Column::ViewChange, &archive::view_key(change.epoch, change.view))
+                let held = store.durable(Column::ViewChange, &stored::view_key(change.epoch, change.view))
                     == Some(&change.to_bytes());
                 hold!(
                     NAME,
@@ -109,7 +109,7 @@ impl Records {
             }
             Message::HeaderSignature(signed) if signed.signature.replica == me => {
                 let epoch = signed.header.epoch;
-                let stored = store.durable(Column::OwnHeader, &archive::epoch_key(epoch));
+                let stored = store.durable(Column::OwnHeader, &stored::epoch_key(epoch));
                 let stored =
                     stored.and_then(|bytes| StoredHeader::from_bytes(bytes, usize::MAX).ok()).and_then(|s| s.signed);
                 hold!(
@@ -122,7 +122,7 @@ impl Records {
             Message::LogVote(vote) if vote.replica == me => self.log_vote(from, vote, store),
             Message::Entry(entry, vote) if entry.signed.header.sequencer == me => {
                 let header = &entry.signed.header;
-                let held = store.durable(Column::Entry, &archive::log_key(header.position, header.term));
+                let held = store.durable(Column::Entry, &stored::log_key(header.position, header.term));
                 let held = held == Some(&entry.to_bytes());
                 hold!(NAME, held, "{from} sends its entry {} that a crash would lose", header.position);
                 self.once(from, Slot::Entry(header.term, header.position), header.digest())?;

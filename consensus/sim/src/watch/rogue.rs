@@ -3,7 +3,7 @@
 use crate::hold;
 use crate::store::Store;
 use crate::watch::{Check, Watch};
-use smt_consensus::archive;
+use smt_consensus::stored;
 use smt_types::credit::{CreditBundle, Parcel};
 use smt_types::message::NodeId;
 use smt_types::{CutValue, ShardAddress};
@@ -22,7 +22,7 @@ impl Watch {
         let Some(named) = value.consumed.iter().find(|named| self.rogue == Some(named.source)) else { return Ok(()) };
         let outbox = self.model.outboxes.entry((named.source, node.shard)).or_default();
         for number in outbox.len() as u64..named.count {
-            let signed = archive::credit(store, named.source, number)
+            let signed = stored::credit(store, named.source, number)
                 .filter(|credit| self.forged.get(&credit.payment) == Some(credit))
                 .ok_or_else(|| (NAME, format!("{node} consumes credit {number}, which the source has not signed")))?;
             let [start, home] = [signed.payer, signed.payee].map(|address| address.shard(self.shape.level));

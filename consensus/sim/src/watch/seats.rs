@@ -3,8 +3,8 @@
 use crate::hold;
 use crate::store::Store;
 use crate::watch::{Check, Watch};
-use smt_consensus::archive::{self, StoredBatch};
 use smt_consensus::ports::{Column, Write};
+use smt_consensus::stored::{self, StoredBatch};
 use smt_types::cut::Decision;
 use smt_types::hierarchy::round_us;
 use smt_types::message::{Message, NodeId};
@@ -89,7 +89,7 @@ impl Watch {
     pub fn receipts(&mut self, store: &Store) {
         let quorum = self.shape.network.committees[0].quorum();
         let is_signed = |(batch, index): &(Digest, u16)| {
-            archive::applied(store, batch).iter().filter(|record| record.bits.get(*index)).count() >= quorum
+            stored::applied(store, batch).iter().filter(|record| record.bits.get(*index)).count() >= quorum
         };
         self.seats.unreceipted.retain(|_, positions| !positions.iter().any(is_signed));
     }
@@ -173,26 +173,26 @@ impl Watch {
         let Some(bytes) = write.value.as_ref().filter(|_| !self.seats.ends.is_empty()) else { return Ok(()) };
         let has_closed = |committee: &Digest| {
             let is_past =
-                |end: &Epoch| !archive::reports(store, *end).is_empty() || archive::decision(store, *end).is_some();
+                |end: &Epoch| !stored::reports(store, *end).is_empty() || stored::decision(store, *end).is_some();
             self.seats.ends.get(committee).is_some_and(is_past)
         };
         match write.column {
             Column::Batch => {
                 let (_, vote) = StoredBatch::from_bytes(bytes, usize::MAX).unwrap();
                 let Some(vote) = vote.filter(|vote| has_closed(&vote.committee)) else { return Ok(()) };
-                let is_old = archive::batch(store, &vote.header).is_some_and(|(_, own)| own.is_some());
+                let is_old = stored::batch(store, &vote.header).is_some_and(|(_, own)| own.is_some());
                 hold!(NAMES, is_old, "{node} votes on batch {}/{} after it has closed", vote.gateway, vote.number);
             }
             Column::Applied => {
                 let applied = Applied::from_bytes(bytes, usize::MAX).unwrap();
                 // With the hand-over here, it may be storing what an earlier key of its seat has signed.
                 let is_over =
-                    |end: &Epoch| archive::hand_overs(store, node.shard).iter().any(|last| last.header.epoch == *end);
+                    |end: &Epoch| stored::hand_overs(store, node.shard).iter().any(|last| last.header.epoch == *end);
                 if applied.replica == node.replica
                     && has_closed(&applied.committee)
                     && !is_over(&self.seats.ends[&applied.committee])
                 {
-                    let before = archive::applied_by(store, &applied.header, applied.replica);
+                    let before = stored::applied_by(store, &applied.header, applied.replica);
                     let new = before.map_or(applied.bits.clone(), |before| applied.bits.without(&before.bits));
                     let batch = self.batches.get(&applied.header);
                     let ids = new.iter().filter_map(|index| Some(batch?[usize::from(index)].1));
@@ -221,9 +221,9 @@ impl Watch {
         };
         let genesis = self.shape.network.committee(from.shard).unwrap();
         if committee != genesis.digest() && self.seats.entitled.insert((from, committee)) {
-            let hand_overs = archive::hand_overs(store, from.shard);
+            let hand_overs = stored::hand_overs(store, from.shard);
             let own = hand_overs.iter().find(|own| own.successor().is_ok_and(|next| next.digest() == committee));
-            let row = own.map(archive::put_hand_over);
+            let row = own.map(stored::put_hand_over);
             let is_durable = row.is_some_and(|row| store.durable(row.column, &row.key).is_some());
             hold!(NAMES, is_durable, "{from} signs for a committee whose hand-over a crash would lose");
         }

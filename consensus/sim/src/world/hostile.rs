@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{keys, trader};
-use smt_consensus::archive;
+use smt_consensus::stored;
 use smt_ledger::objects::registry_of;
 use smt_types::Limits;
 
@@ -31,7 +31,7 @@ impl World {
         let first_create = publish.len() as u64;
         for (seq, call) in (0..).zip([publish, vec![trader::create(&module); OBJECTS]].concat()) {
             let signed = callers::sign(key, registry_of(shard), seq, call);
-            match archive::outcome(&self.nodes[node].store, &signed.operation.id()) {
+            match stored::outcome(&self.nodes[node].store, &signed.operation.id()) {
                 None => open.push(signed),
                 Some((_, answer)) if seq >= first_create => {
                     let object = Address(*answer.unwrap().last_chunk().unwrap());

@@ -1,7 +1,7 @@
 //! Invariants 22 to 24 and 29: shards keep to the wall clock, do not cut too often, recover soon after a fault, and can always report.
 
 use super::*;
-use smt_consensus::archive;
+use smt_consensus::stored;
 use smt_types::LogPoint;
 use smt_types::clock::MAX_DRIFT_US;
 use smt_types::cut::{CutVote, Phase};
@@ -111,10 +111,10 @@ impl World {
         let end =
             self.pace.log_ends.get(&vote.value).filter(|_| vote.phase == Phase::Prepare && self.shape.replicas > 3);
         let Some(end) = end else { return Ok(()) };
-        let before = archive::decision(&host.store, Epoch(vote.epoch.0 - 1)).map(|cut| cut.value.log);
+        let before = stored::decision(&host.store, Epoch(vote.epoch.0 - 1)).map(|cut| cut.value.log);
         let Some(before) = before.or((vote.epoch == Epoch(1)).then(Default::default)) else { return Ok(()) };
         let has_proof = |at: &Node| {
-            let proof = archive::log_proof(&at.store).map(|proof| (proof.term, proof.point.position));
+            let proof = stored::log_proof(&at.store).map(|proof| (proof.term, proof.point.position));
             !self.watch.liars.contains(&at.id)
                 && at.id.shard == host.id.shard
                 && proof >= Some((before.term, end.position))

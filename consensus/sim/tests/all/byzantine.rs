@@ -2,7 +2,7 @@
 //! twice fork it and are named. And what single liars send: it costs nobody else a certificate, a cut or finality.
 
 use crate::two_words::misbehaving;
-use smt_consensus::{Ledger as _, archive};
+use smt_consensus::{Ledger as _, stored};
 use smt_sim::forge;
 use smt_sim::keys::{StandIn, public_key};
 use smt_sim::lab::{Lab, pay};
@@ -107,7 +107,7 @@ fn two_that_vote_twice_withhold_no_certificate() {
     lab.hand(8, 0, Message::Certificate(Box::new(certificate_of(&batch, 7..9, false))));
     lab.hand(2, 0, Message::Certificate(Box::new(certificate_of(&batch, 2..9, true))));
     assert_eq!(lab.balance(0, &payer.address), 395);
-    let stored = archive::certificates(&lab.places[0].store, &batch.header.digest());
+    let stored = stored::certificates(&lab.places[0].store, &batch.header.digest());
     assert!(stored.iter().any(|certificate| certificate.certified(1, 7).ones() == 1));
     lab.restart(0);
     assert_eq!(lab.balance(0, &payer.address), 395);
@@ -129,7 +129,7 @@ fn an_applied_record_only_grows() {
             Epoch(1),
         );
         lab.hand(1, 2, Message::Applied(Box::new(applied)));
-        let stored = archive::applied_by(&lab.places[2].store, &digest, ReplicaIndex(1)).unwrap();
+        let stored = stored::applied_by(&lab.places[2].store, &digest, ReplicaIndex(1)).unwrap();
         stored.bits.iter().collect::<Vec<_>>()
     };
     assert_eq!(tell(&[0]), [0]);

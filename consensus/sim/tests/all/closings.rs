@@ -2,7 +2,7 @@
 //!
 //! In shards of three, seat 2 is replaced. Cut 1 announces that and replica 1 proposes it; cut 2 closes and replica 0 proposes it.
 
-use smt_consensus::archive;
+use smt_consensus::stored;
 use smt_sim::closing::{Scene, Trial};
 use smt_sim::forge;
 use smt_sim::keys::StandIn;
@@ -79,7 +79,7 @@ pub(crate) fn forgetful_report() -> Check {
     trial.lab.live(20_000, |mail| is_for(1, mail));
     assert!(trial.watch().finals.contains(&payment.payment.id()));
     trial.lab.stop(2);
-    let own = archive::reports(&trial.lab.places[0].store, Epoch(2)).remove(0);
+    let own = stored::reports(&trial.lab.places[0].store, Epoch(2)).remove(0);
     let mut forged = Report { replica: ReplicaIndex(2), bits: Bounded::default(), ..own };
     forged.signature = StandIn::new(2).sign(&forged.digest());
     trial.lab.hand(2, 0, Message::Report(Box::new(forged)));

@@ -2,7 +2,7 @@
 
 use smt_consensus::order::backlog::BACKLOG_MAX;
 use smt_consensus::order::log::OPEN_MAX;
-use smt_consensus::{Ledger as _, Stage, archive};
+use smt_consensus::{Ledger as _, Stage, stored};
 use smt_ledger::objects::built_in;
 use smt_sim::callers::{COUNT, add};
 use smt_sim::keys;
@@ -40,7 +40,7 @@ fn payments_become_final_while_a_cut_waits_for_programs_and_nobody_suspects_the_
         lab.live(2_000_000, |_| true);
         assert_eq!((lab.done.len(), lab.stages(0, Stage::Snapshotted).len()), (20, 30));
         for at in &lab.places {
-            let reports = (1..4).flat_map(|epoch| archive::reports(&at.store, Epoch(epoch)));
+            let reports = (1..4).flat_map(|epoch| stored::reports(&at.store, Epoch(epoch)));
             assert_eq!(reports.filter(|report| report.doubt).count(), 0, "{}", at.id);
         }
     }
@@ -79,8 +79,8 @@ fn a_slow_member_holds_few_entries_beyond_the_next_cut_and_catches_up() {
     lab.live(100_000, |_| true);
     lab.places[2].is_slow = true;
     (0..300).for_each(|seq| call(&mut lab, 1, seq));
-    let first_cut = archive::decision(&lab.places[0].store, Epoch(1)).unwrap().value.log.end.position;
-    let holds = |position| archive::entry(&lab.places[2].store, position, Epoch(0)).is_some();
+    let first_cut = stored::decision(&lab.places[0].store, Epoch(1)).unwrap().value.log.end.position;
+    let holds = |position| stored::entry(&lab.places[2].store, position, Epoch(0)).is_some();
     assert_eq!((ran(&lab, 0), (1..=300).filter(|position| holds(*position)).count() as u64), (300, first_cut));
     set_slow(&mut lab, false);
     lab.live(3_000_000, |_| true);

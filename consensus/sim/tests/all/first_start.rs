@@ -2,7 +2,7 @@
 
 use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_consensus::replica::Voting;
-use smt_consensus::{Stage, archive};
+use smt_consensus::{Stage, stored};
 use smt_sim::keys;
 use smt_sim::lab::{Lab, pay};
 use smt_types::clock::MAX_DRIFT_US;
@@ -11,7 +11,7 @@ use smt_types::clock::MAX_DRIFT_US;
 fn start_empty(lab: &mut Lab, node: usize) {
     lab.stop(node);
     lab.format(node);
-    let row = archive::put_held_since(&keys::replica_keys(lab.places[node].machine.keys).ed25519, lab.now);
+    let row = stored::put_held_since(&keys::replica_keys(lab.places[node].machine.keys).ed25519, lab.now);
     lab.places[node].store.write(&[row]);
     lab.places[node].store.sync();
     lab.start(node);

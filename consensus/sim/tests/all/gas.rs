@@ -1,6 +1,6 @@
 //! Work that is paid for, in the lab: who is charged, and which sequencer is replaced. The invariants hold at every step.
 
-use smt_consensus::{Done, Unordered, archive};
+use smt_consensus::{Done, Unordered, stored};
 use smt_ledger::objects::{LiveObjects, funding_memo, gas_memo, registry_of};
 use smt_sim::callers::sign;
 use smt_sim::clients::purchase;
@@ -243,7 +243,7 @@ fn a_sequencer_that_lists_unpaid_operations_spends_only_the_rate() {
     let mut net = Net::new(3, 2_000, 0);
     let (before, seat) = (net.live().gas(&net.club).balance, net.lab().places[0].id);
     let position = net.live().ran();
-    let mut entry = archive::entry(&net.lab().places[1].store, position, Epoch(0)).unwrap();
+    let mut entry = stored::entry(&net.lab().places[1].store, position, Epoch(0)).unwrap();
     net.lab().stop(0);
     net.trial.watch().liars.insert(seat);
     let mut listed = Vec::new();

@@ -8,7 +8,7 @@ mod locks;
 mod recovery;
 mod sources;
 
-use smt_consensus::{Event, Ledger as _, Stage, archive};
+use smt_consensus::{Event, Ledger as _, Stage, stored};
 use smt_ledger::objects::built_in;
 use smt_sim::callers::{COUNT, add, expiring};
 use smt_sim::keys::{StandIn, public_key};
@@ -248,7 +248,7 @@ fn a_report_that_lists_old_payments_is_left_out() {
         lab.deliver(|_| true);
     }
     assert!(old.is_some_and(|bits| !bits.is_empty()));
-    let listed = |epoch| archive::decision(&lab.places[0].store, Epoch(epoch)).unwrap().value.bits.len();
+    let listed = |epoch| stored::decision(&lab.places[0].store, Epoch(epoch)).unwrap().value.bits.len();
     assert_eq!([1, 2, 3].map(listed), [1, 0, 0]);
 }
 

@@ -4,7 +4,7 @@ use smt_consensus::planted::{ARE_BUILT_IN, Bug, plant};
 use smt_consensus::ports::Column;
 use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::replica::Voting;
-use smt_consensus::{Ledger as _, archive, index};
+use smt_consensus::{Ledger as _, index, stored};
 use smt_ledger::objects::built_in;
 use smt_sim::callers::{COUNT, add};
 use smt_sim::lab::{Lab, pay};
@@ -42,7 +42,7 @@ fn horizon(lab: &Lab, node: usize) -> Horizon {
     let mut horizon = Horizon::new(&at.store, at.id.shard, decided, RETAINED);
     assert!(horizon.epoch > Epoch(6), "{horizon:?} at epoch {decided}");
     assert!(horizon.epoch.0 <= decided.0 - RETAINED);
-    let known = archive::remote_shards(&at.store);
+    let known = stored::remote_shards(&at.store);
     for (shard, first) in &mut horizon.headers {
         *first = known.get(shard).map_or(decided, |other| other.newest);
     }
@@ -68,7 +68,7 @@ fn everything_old_goes_but_what_somebody_may_still_ask_for() {
     let (horizon, shard) = (horizon(&lab, 0), lab.places[0].id.shard);
     let store = &mut lab.places[0].store;
     let before = store.clone();
-    assert!(payments.iter().all(|id| archive::payment(store, id).is_some()));
+    assert!(payments.iter().all(|id| stored::payment(store, id).is_some()));
     assert!(
         [Column::History, Column::Credited, Column::Indexed, Column::Outbox, Column::Inbox]
             .iter()
@@ -76,27 +76,27 @@ fn everything_old_goes_but_what_somebody_may_still_ask_for() {
     );
     prune(store, &horizon, usize::MAX);
 
-    assert_eq!(archive::first_kept(store), horizon.epoch);
+    assert_eq!(stored::first_kept(store), horizon.epoch);
     for column in [Column::Payment, Column::History, Column::Credited, Column::Indexed, Column::Outbox, Column::Inbox] {
         assert_eq!(store.len(column), 0, "{column:?}");
     }
     // The gateway's newest batch, with all that belongs to it.
-    let newest = archive::newest_number(store, smt_types::Epoch(0), ReplicaIndex(0)).unwrap();
-    let newest = archive::number(store, smt_types::Epoch(0), ReplicaIndex(0), newest).unwrap();
-    assert!(before.len(Column::Batch) > 1 && archive::batch(store, &newest).is_some());
+    let newest = stored::newest_number(store, smt_types::Epoch(0), ReplicaIndex(0)).unwrap();
+    let newest = stored::number(store, smt_types::Epoch(0), ReplicaIndex(0), newest).unwrap();
+    assert!(before.len(Column::Batch) > 1 && stored::batch(store, &newest).is_some());
     for (column, rows) in [(Column::Batch, 1), (Column::Certificate, 1), (Column::Forgotten, 2), (Column::Applied, 3)] {
         assert_eq!(store.len(column), rows, "{column:?}");
     }
     assert_eq!(store.len(Column::Number), 2, "its number, and the watermark");
     for column in [Column::Cut, Column::OwnHeader, Column::Report, Column::Prepared] {
         let old =
-            store.rows().filter(|(of, key, _)| *of == column && *key < archive::epoch_key(horizon.epoch).as_slice());
+            store.rows().filter(|(of, key, _)| *of == column && *key < stored::epoch_key(horizon.epoch).as_slice());
         assert_eq!(old.count(), 0, "{column:?}");
         assert!(store.len(column) > 0, "{column:?}");
     }
     // Headers that show credits stay: their shards may ask for them again.
     let headers =
-        store.rows().filter(|(column, key, _)| *column == Column::Header && key[..5] == archive::shard_key(shard));
+        store.rows().filter(|(column, key, _)| *column == Column::Header && key[..5] == stored::shard_key(shard));
     let old: Vec<u64> = headers
         .map(|(_, key, _)| u64::from_be_bytes(key[5..].try_into().unwrap()))
         .filter(|epoch| *epoch < horizon.headers[&shard].0)
@@ -113,7 +113,7 @@ fn without_a_limit_payments_stay_and_empty_epochs_go() {
     let store = &mut lab.places[0].store;
     let before = store.clone();
     prune(store, &horizon, usize::MAX);
-    assert_eq!((archive::first_kept(store), archive::thinned(store)), (Epoch(0), horizon.whole));
+    assert_eq!((stored::first_kept(store), stored::thinned(store)), (Epoch(0), horizon.whole));
     let of_payments =
         [Column::Payment, Column::History, Column::Credited, Column::Indexed, Column::Batch, Column::Applied];
     for column in of_payments.into_iter().chain([Column::Inbox, Column::Certificate]) {
@@ -121,11 +121,11 @@ fn without_a_limit_payments_stay_and_empty_epochs_go() {
     }
     assert_eq!(store.len(Column::Outbox), 0, "no history points to consumed credits of the outbox");
     for id in &payments {
-        let (_, _, epoch) = archive::payment(store, id).unwrap();
-        assert!(index::contents(store, epoch).is_some() && archive::decision(store, epoch).is_some());
+        let (_, _, epoch) = stored::payment(store, id).unwrap();
+        assert!(index::contents(store, epoch).is_some() && stored::decision(store, epoch).is_some());
     }
     for column in [Column::Cut, Column::OwnHeader, Column::Report, Column::Prepared, Column::CutVote] {
-        let end = archive::epoch_key(horizon.whole);
+        let end = stored::epoch_key(horizon.whole);
         let left = store.rows().filter(|(of, key, _)| *of == column && **key < end[..]).count();
         // Payments were made, or credited, in the first epochs alone.
         let wanted = if column == Column::Cut { store.len(Column::Indexed) } else { 0 };
@@ -133,7 +133,7 @@ fn without_a_limit_payments_stay_and_empty_epochs_go() {
     }
 
     // Its own records of long ago are not missed, and it goes on from what is left.
-    let report = archive::report(&before, Epoch(2), View(0)).unwrap();
+    let report = stored::report(&before, Epoch(2), View(0)).unwrap();
     lab.hand(1, 0, Message::Report(Box::new(report)));
     lab.restart(0);
     lab.live(3_000_000, |_| true);
@@ -165,11 +165,11 @@ fn what_was_deleted_is_not_taken_for_lost() {
     prune(&mut lab.places[0].store, &horizon, usize::MAX);
 
     // A peer that is far behind returns, and repeats, what this replica has signed long ago.
-    let first = archive::number(&old, smt_types::Epoch(0), me, smt_types::BatchNumber(0)).unwrap();
-    let (batch, vote) = archive::batch(&old, &first).unwrap();
-    let applied = archive::applied_by(&old, &first, me).unwrap();
-    let report = archive::report(&old, Epoch(2), View(0)).unwrap();
-    let cut_vote = archive::cut_vote(&old, Epoch(2), View(0), Phase::Prepare).unwrap();
+    let first = stored::number(&old, smt_types::Epoch(0), me, smt_types::BatchNumber(0)).unwrap();
+    let (batch, vote) = stored::batch(&old, &first).unwrap();
+    let applied = stored::applied_by(&old, &first, me).unwrap();
+    let report = stored::report(&old, Epoch(2), View(0)).unwrap();
+    let cut_vote = stored::cut_vote(&old, Epoch(2), View(0), Phase::Prepare).unwrap();
     let records = Records {
         votes: Bounded::truncated(vec![vote.clone().unwrap()]),
         applied: Some(applied.clone()),
@@ -183,7 +183,7 @@ fn what_was_deleted_is_not_taken_for_lost() {
         log_vote: None,
         entry: None,
     };
-    let certificate = archive::certificates(&old, &first).swap_remove(0);
+    let certificate = stored::certificates(&old, &first).swap_remove(0);
     let repeated = [
         Message::Records(Box::new(records)),
         Message::Applied(Box::new(applied)),
@@ -243,10 +243,10 @@ fn a_deleted_number_gets_no_second_vote() {
     let horizon = horizon(&lab, 1);
     let (since, gateway) = (Epoch(0), ReplicaIndex(0));
     let store = &mut lab.places[1].store;
-    let first = archive::number(store, since, gateway, BatchNumber(0)).unwrap();
-    let (batch, _) = archive::batch(store, &first).unwrap();
+    let first = stored::number(store, since, gateway, BatchNumber(0)).unwrap();
+    let (batch, _) = stored::batch(store, &first).unwrap();
     prune(store, &horizon, usize::MAX);
-    assert_eq!(archive::number(store, since, gateway, BatchNumber(0)), None);
+    assert_eq!(stored::number(store, since, gateway, BatchNumber(0)), None);
     store.sync();
     lab.restart(1);
     lab.live(1_000_000, |_| true);
@@ -256,7 +256,7 @@ fn a_deleted_number_gets_no_second_vote() {
         let digest = batch.header.digest();
         lab.hand(0, 1, Message::Batch(Box::new(batch), None));
         assert!(!lab.mail.iter().any(|mail| matches!(mail.message, Message::Vote(..))));
-        assert!(!archive::has_batch(&lab.places[1].store, &digest));
+        assert!(!stored::has_batch(&lab.places[1].store, &digest));
     }
 }
 

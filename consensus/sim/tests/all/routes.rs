@@ -2,9 +2,9 @@
 
 mod backlog;
 
-use smt_consensus::archive::{self, HistoryRow};
 use smt_consensus::ports::Column;
 use smt_consensus::prune::{Horizon, Pruner};
+use smt_consensus::stored::{self, HistoryRow};
 use smt_consensus::{Event, Ledger as _, index, links};
 use smt_sim::closing::Trial;
 use smt_sim::forge;
@@ -144,7 +144,7 @@ fn pruning_at_a_relay_leaves_only_the_newest_headers_of_its_channels() {
         trial.lab.live(10 * SECOND, |_| true);
         let (decided, store) = (trial.lab.replica(RELAY_NODE).decided(), &mut trial.lab.places[RELAY_NODE].store);
         let newest = |store: &Store| {
-            peers.map(|peer| [links::own_header_for(store, here, peer), archive::linked_header(store, peer)])
+            peers.map(|peer| [links::own_header_for(store, here, peer), stored::linked_header(store, peer)])
         };
         let before = newest(store);
         assert!(before.as_flattened().iter().all(Option::is_some));
@@ -196,10 +196,10 @@ fn a_restart_before_indexing_tells_relayed_credits_from_own_ones() {
     let own = [ids[1], ids[4]];
     let history = rows(restarted, Column::History).into_iter().map(|(_, row)| {
         let Ok(HistoryRow::Credit(source, number)) = HistoryRow::from_bytes(row, row.len()) else { panic!("{row:?}") };
-        archive::credit(restarted, source, number).unwrap().payment
+        stored::credit(restarted, source, number).unwrap().payment
     });
     assert_eq!(history.collect::<Vec<_>>(), own);
-    let (_, recorded) = index::contents(restarted, archive::credited(restarted, &own[0]).unwrap()).unwrap();
+    let (_, recorded) = index::contents(restarted, stored::credited(restarted, &own[0]).unwrap()).unwrap();
     assert!(recorded.iter().map(|credit| credit.payment).eq(own));
     trial.settle(0).unwrap();
 }

@@ -2,7 +2,7 @@
 
 use smt_consensus::ports::Column;
 use smt_consensus::replica::Voting;
-use smt_consensus::{Event, Reject, Stage, archive};
+use smt_consensus::{Event, Reject, Stage, stored};
 use smt_sim::forge::{self, batch as batch_of, certificate};
 use smt_sim::lab::{Lab, Mail, pay};
 use smt_types::batch::Batch;
@@ -57,7 +57,7 @@ fn different_vote_sets_certify_different_payments() {
     lab.hand(0, 2, Message::Certificate(Box::new(certificate(&votes[..2]))));
     assert_eq!(lab.stages(2, Stage::Certified), [p0.payment.id(), p1.payment.id()]);
     let digest = batch.header.digest();
-    let applied = archive::applied_by(&lab.places[2].store, &digest, ReplicaIndex(2)).unwrap();
+    let applied = stored::applied_by(&lab.places[2].store, &digest, ReplicaIndex(2)).unwrap();
     assert_eq!(applied.bits.ones(), 2);
 }
 

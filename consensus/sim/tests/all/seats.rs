@@ -3,7 +3,7 @@
 use crate::closings::{self, approved, is_for};
 
 use smt_consensus::replica::Voting;
-use smt_consensus::{Event, Stage, archive};
+use smt_consensus::{Event, Stage, stored};
 use smt_sim::closing::{SCENES, Scene, Trial, Trouble};
 use smt_sim::keys::{self, StandIn};
 use smt_sim::lab::{Lab, Mail, pay};
@@ -127,7 +127,7 @@ fn a_removed_replica_that_starts_before_the_closing_cut_counts_its_vote_once() {
     let store = &trial.lab.places[2].store;
     let (batch, _, _) = trial.lab.replica(2).joined(store, &payment.payment.id()).unwrap();
     let committee = &trial.lab.shape.network.committees[0];
-    assert!(archive::certificates(store, &batch).iter().all(|votes| votes.is_well_formed(committee, 1)));
+    assert!(stored::certificates(store, &batch).iter().all(|votes| votes.is_well_formed(committee, 1)));
 }
 
 /// Replica 8 misses the closing cut. Two others fall silent right after it, so the next committee can do nothing without it.
@@ -225,7 +225,7 @@ fn a_thief_and_one_other_of_three_cannot_close() {
     trial.watch().liars.insert(seat);
     // Replica 0 proposes, and then hears only the thief.
     trial.lab.live(50_000, |mail| matches!(mail.message, Message::Report(_)));
-    let value = archive::proposal(&trial.lab.places[0].store).unwrap().value;
+    let value = stored::proposal(&trial.lab.places[0].store).unwrap().value;
     let committee = trial.lab.replica(0).committee().digest();
     for phase in [Phase::Prepare, Phase::Commit] {
         trial.lab.hand(2, 0, Message::CutVote(Box::new(cut_vote(committee, &value, phase, 2))));
@@ -233,7 +233,7 @@ fn a_thief_and_one_other_of_three_cannot_close() {
     assert_eq!((value.epoch, trial.lab.replica(0).decided()), (Epoch(2), Epoch(1)));
     // Nor does his signature complete the header.
     trial.lab.live(50_000, |mail| is_for(2, mail));
-    let header = archive::own_header(&trial.lab.places[0].store, Epoch(2)).unwrap().header;
+    let header = stored::own_header(&trial.lab.places[0].store, Epoch(2)).unwrap().header;
     let signature = header.sign(ReplicaIndex(2), &StandIn::new(2));
     trial.lab.hand(2, 0, Message::HeaderSignature(Box::new(SignedHeader { header, signature })));
     trial.lab.pass(10_000);
@@ -257,7 +257,7 @@ fn a_quorum_of_old_keys_decides_nothing_after_the_closing_cut() {
         trial.lab.live(200_000, |mail| has_changed || is_for(1, mail) || is_for(2, mail));
         let (lab, old) = (&mut trial.lab, shape(0, 3).network.committees[0].clone());
         assert_eq!((lab.replica(0).decided(), seats(lab, 0, 2, 2)), (Epoch(2), !has_changed));
-        let closing = archive::decision(&lab.places[0].store, Epoch(2)).unwrap();
+        let closing = stored::decision(&lab.places[0].store, Epoch(2)).unwrap();
         let value = CutValue { epoch: Epoch(3), base: closing.value.digest(), ..closing.value };
         let votes = [1, 2].map(|keys| cut_vote(old.digest(), &value, Phase::Commit, keys));
         let parts = Bounded::truncated(votes.iter().map(|vote| (vote.replica, vote.signature)).collect());
@@ -267,7 +267,7 @@ fn a_quorum_of_old_keys_decides_nothing_after_the_closing_cut() {
         assert_eq!(lab.replica(0).decided(), Epoch(2));
         if has_changed {
             // Nor do they stop the shard with a second header, or take it back with another hand-over.
-            let own = archive::own_header(&lab.places[0].store, Epoch(2)).unwrap();
+            let own = stored::own_header(&lab.places[0].store, Epoch(2)).unwrap();
             for epoch in [1, 2, 3].map(Epoch) {
                 let header = SnapshotHeader { epoch, state: Digest([0xee; 32]), ..own.header.clone() };
                 let forged = certified_by_old_keys(lab, header, own.changes.clone());
@@ -293,8 +293,8 @@ fn a_quorum_of_old_keys_pays_no_credits() {
         trial.pay(0, &pay(&payer, 0, payee.address, 5));
         trial.settle(1).unwrap();
         let lab = &mut trial.lab;
-        let honest = archive::credit(&lab.places[replicas].store, payer.shard, 0).unwrap();
-        let closing = archive::header(&lab.places[0].store, payer.shard, Epoch(2)).unwrap();
+        let honest = stored::credit(&lab.places[replicas].store, payer.shard, 0).unwrap();
+        let closing = stored::header(&lab.places[0].store, payer.shard, Epoch(2)).unwrap();
         let mut link = *closing.changes.0.iter().find(|link| link.peer == payee.shard).unwrap();
         let credit = Credit { payment: pay(&payer, 1, payee.address, 5).payment.id(), ..honest };
         let parcel = Parcel::new(link.sent, vec![credit]).unwrap();
@@ -411,6 +411,6 @@ fn unknown_rules_stop_a_replica_that_says_what_it_needs() {
         let replica = lab.replica(node);
         assert!(matches!(replica.voting(), Voting::No(why) if needs(why)), "{:?}", replica.voting());
         assert_eq!((replica.decided(), replica.rules()), (Epoch(1), Rules::OBJECTS));
-        assert_eq!(archive::retired(&lab.places[node].store), None, "a later release may vote");
+        assert_eq!(stored::retired(&lab.places[node].store), None, "a later release may vote");
     }
 }

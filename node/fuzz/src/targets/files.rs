@@ -6,7 +6,7 @@ use crate::seeds::{CHECKER, shape, state};
 use smt_base::config::Layered;
 use smt_client::journal::Journal;
 use smt_consensus::config::{Config, Params};
-use smt_consensus::{Effects, Input, Ledger as _, Replica, archive};
+use smt_consensus::{Effects, Input, Ledger as _, Replica, stored};
 use smt_genesis::operator::Operator;
 use smt_genesis::{AddressBook, KeyFile};
 use smt_ledger::ShardLedger;
@@ -153,7 +153,7 @@ pub(crate) fn store_rows(bytes: &[u8]) -> Answer {
     let mut store: Store = state.store.clone();
     store.write(&[row]);
     let ledger = ShardLedger::open(state.node.shard, &store).map_err(text)?;
-    let header = archive::own_header(&store, ledger.epoch()).map(|stored| stored.header.state);
+    let header = stored::own_header(&store, ledger.epoch()).map(|stored| stored.header.state);
     if ledger.epoch() == Epoch(0) || header != Some(ledger.state_root()) {
         return Err("the accounts are not those of the header".to_owned());
     }

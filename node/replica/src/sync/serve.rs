@@ -6,7 +6,7 @@
 
 use super::lease::Lease;
 use super::wire::{Answer, Ask, Standing};
-use smt_consensus::{Column, Reader as _, Replica, archive, links};
+use smt_consensus::{Column, Reader as _, Replica, links, stored};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Held, Outbox};
 use smt_store::disk::Disk;
@@ -65,7 +65,7 @@ impl StateServer {
             Ask::Head(epoch) => {
                 let Some(held) = self.held(replica, now, *epoch) else { return Answer::Gone };
                 // The header may lack its quorum for a moment.
-                let parts = archive::header(disk, shard, *epoch).zip(archive::decision(disk, *epoch));
+                let parts = stored::header(disk, shard, *epoch).zip(stored::decision(disk, *epoch));
                 parts.map_or(Answer::Gone, |(header, decision)| Answer::Head(Box::new(held.head(header, decision))))
             }
             Ask::Chunk(epoch, tree, path) => {
@@ -86,7 +86,7 @@ impl StateServer {
                 if let Hold::Offered(_, lease) = &mut self.hold {
                     lease.asked(now);
                 }
-                archive::stretch(disk, Column::Outbox, *destination, *first, *count)
+                stored::stretch(disk, Column::Outbox, *destination, *first, *count)
                     .map_or(Answer::Gone, Answer::Parcels)
             }
             // Answered elsewhere from the store.
@@ -194,7 +194,7 @@ impl StateServer {
 
     fn standing(&self, replica: &Replica<ShardLedger>, disk: &Disk) -> Standing {
         // Older ones may be partly deleted.
-        let from = archive::epoch_key(archive::pruned(disk));
+        let from = stored::epoch_key(stored::pruned(disk));
         let oldest =
             disk.range(Column::Cut, &[], &from, 1).first().and_then(|(key, _)| key.first_chunk::<8>().copied());
         Standing {

@@ -1,7 +1,7 @@
 //! A shard's complete, verified state, read from a file and ready for a store or a core.
 
 use super::file::{FileError, Part, Reader};
-use smt_consensus::{Column, Network, Write, adopt, archive};
+use smt_consensus::{Column, Network, Write, adopt, stored};
 use smt_ledger::ShardLedger;
 use smt_ledger::snapshot::{Assembly, Backlog, Head, Outbox, SnapshotError};
 use smt_store::{Store, StoreError};
@@ -71,7 +71,7 @@ impl ShardState {
         for (outbox, at) in &self.outboxes {
             reader.seek(*at)?;
             while let Some(Part::Parcels(stretch)) = reader.part()? {
-                let row = |parcel| archive::put_parcel(Column::Outbox, outbox.destination, parcel);
+                let row = |parcel| stored::put_parcel(Column::Outbox, outbox.destination, parcel);
                 if !store.commit_in_parts(&mut stretch.0.iter().map(row), goes_on)? {
                     return Ok(false);
                 }
@@ -85,7 +85,7 @@ impl ShardState {
     pub fn writes(&self, me: ReplicaIndex, before: Epoch) -> Vec<Write> {
         let mut writes = adopt::cut(me, before, &self.head.opening.certified, &self.head.decision);
         writes.extend(self.outboxes.iter().flat_map(|(outbox, _)| outbox.writes()));
-        writes.extend(self.hand_overs.iter().map(archive::put_hand_over));
+        writes.extend(self.hand_overs.iter().map(stored::put_hand_over));
         writes
     }
 

@@ -5,8 +5,8 @@ use crate::node::store_error;
 use smt_api::error::RpcError;
 use smt_api::schema::{self, OperationRecord, Origin};
 use smt_api::wire::{Decimal, HexBytes};
-use smt_consensus::archive;
 use smt_consensus::budget::{Cost, ENTRY_BYTES};
+use smt_consensus::stored;
 use smt_replica::ReplicaHandle;
 use smt_store::disk::Committed;
 use smt_store::{Column, KeyRange, Order};
@@ -39,9 +39,9 @@ impl Log {
 
     /// The entry at a position, and the epoch of its cut if it is in one.
     pub(super) fn entry(&self, position: u64) -> Option<(Entry, Option<Epoch>)> {
-        let cut = archive::log_cut(&self.reader(), position);
+        let cut = stored::log_cut(&self.reader(), position);
         let term = cut.map_or(self.newest, |(_, _, _, term)| term);
-        Some((archive::entry(&self.reader(), position, term)?, cut.map(|(epoch, ..)| epoch)))
+        Some((stored::entry(&self.reader(), position, term)?, cut.map(|(epoch, ..)| epoch)))
     }
 
     /// The operation at an ordinal. With `object`, as that object has seen it, and only if it has.
@@ -106,19 +106,19 @@ impl Log {
     pub(super) fn positions(&self, object: Address, ordinals: &Range<u64>, limit: usize) -> Result<Vec<u64>, RpcError> {
         let Some(last) = ordinals.clone().next_back() else { return Ok(Vec::new()) };
         let [first, end] = [position_of(ordinals.start).0, position_of(last).0.saturating_add(1)]
-            .map(|position| archive::object_log_key(&object, position));
+            .map(|position| stored::object_log_key(&object, position));
         let rows = self.handle.store().scan(
             Column::ObjectLog,
             &KeyRange::all().from(&first).before(&end),
             Order::Descending,
             limit,
         );
-        Ok(rows.map_err(store_error)?.iter().filter_map(|(key, _)| archive::number_of(key)).collect())
+        Ok(rows.map_err(store_error)?.iter().filter_map(|(key, _)| stored::number_of(key)).collect())
     }
 
     /// The items of an entry that have called an object, with their ordinals.
     fn items_of<'a>(&self, object: Address, entry: &'a Entry) -> impl Iterator<Item = (u64, &'a Item)> + use<'a> {
-        let ordinals = archive::object_log(&self.reader(), &object, entry.signed.header.position);
+        let ordinals = stored::object_log(&self.reader(), &object, entry.signed.header.position);
         entry.numbered().filter(move |(ordinal, _)| ordinals.binary_search(ordinal).is_ok())
     }
 
@@ -132,8 +132,8 @@ impl Log {
         epoch: Option<Epoch>,
     ) -> Option<OperationRecord> {
         let (reader, text) = (self.reader(), |address: &Address| smt_api::convert::address_text(address, self.hrp));
-        let (id, mut outcome) = archive::outcome_at(&reader, ordinal, item)?;
-        let Notes { mut events, mut log, mut sent, calls, due, mut gas } = archive::notes(&reader, &id);
+        let (id, mut outcome) = stored::outcome_at(&reader, ordinal, item)?;
+        let Notes { mut events, mut log, mut sent, calls, due, mut gas } = stored::notes(&reader, &id);
         let (mut lane, mut credit, mut payer) = (None, None, None);
         let (origin, caller, seq, method, arguments) = match (item, &due) {
             _ if item.object() != Some(object) => {

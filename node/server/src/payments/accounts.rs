@@ -8,7 +8,7 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, Direction};
 use smt_api::stage::Stage;
 use smt_api::wire::{Decimal, HexBytes};
-use smt_consensus::{Ledger as _, Reader as _, archive};
+use smt_consensus::{Ledger as _, Reader as _, stored};
 use smt_replica::history::{HistoryEntry, HistoryReader};
 use smt_replica::watches::{Progress, Reached};
 use smt_store::{Column, KeyRange, Order};
@@ -83,13 +83,13 @@ impl Accounts {
         self.check_histories()?;
         // Rows of a later cut may be written in part, and a client that follows the account would skip the others.
         let indexed = self.until_indexed().await?;
-        let later = archive::paid_key(&address, Epoch(indexed.0.saturating_add(1)), Seq(0));
+        let later = stored::paid_key(&address, Epoch(indexed.0.saturating_add(1)), Seq(0));
         // The last key that this cut can have.
-        let end = archive::received_key(&address, indexed, u64::MAX);
+        let end = stored::received_key(&address, indexed, u64::MAX);
         let limit = usize::try_from(params.page_size()).unwrap_or(100);
         let cursor = |name: &str, text: &str| {
             let key = hex::decode(text).ok().filter(|key| key.starts_with(&address.0));
-            key.and_then(|key| Some((archive::read_history_key(&key)?.0, key))).ok_or_else(|| {
+            key.and_then(|key| Some((stored::read_history_key(&key)?.0, key))).ok_or_else(|| {
                 RpcError::new(ErrorKind::InvalidParams, format!("`{name}` is no cursor of this account's history"))
             })
         };
@@ -133,7 +133,7 @@ impl Accounts {
         if after.as_ref().is_some_and(|(epoch, _)| *epoch < first_kept) {
             return Err(node::pruned("payments after this cursor may have been deleted here", first_kept));
         }
-        let is_kept = |key: &[u8]| archive::read_history_key(key).is_some_and(|(epoch, _, _)| epoch >= pruned);
+        let is_kept = |key: &[u8]| stored::read_history_key(key).is_some_and(|(epoch, _, _)| epoch >= pruned);
         let last = rows.last().filter(|_| rows.len() == limit).map(|(key, _)| key);
         let next = match order {
             Order::Descending => last.filter(|key| is_kept(key)),
@@ -170,7 +170,7 @@ impl Accounts {
 
     /// The first epoch whose payments appear in histories.
     fn first_listed(&self) -> Epoch {
-        self.node.pruned().max(archive::histories_since(&self.node.committed()))
+        self.node.pruned().max(stored::histories_since(&self.node.committed()))
     }
 
     /// The first epoch from which on histories have no gaps.
@@ -180,7 +180,7 @@ impl Accounts {
 
     /// The payment at an old slot, from the payer's history; `None` if that was deleted.
     pub(crate) fn paid_at(&self, slot: &Slot, reads: &mut Range<usize>) -> Option<PaymentId> {
-        let key = archive::paid_key(&slot.payer, self.last_paid_in(slot, reads)?, slot.seq);
+        let key = stored::paid_key(&slot.payer, self.last_paid_in(slot, reads)?, slot.seq);
         let reader = self.node.committed();
         let value = reader.get(Column::History, &key)?;
         HistoryReader::new(&reader).entry(&key, &value).map(|row| row.id)
@@ -197,9 +197,9 @@ impl Accounts {
         let mut first_from = |mut epoch: u64, end: u64| {
             while epoch < end {
                 reads.next()?;
-                let from = archive::paid_key(&payer, Epoch(epoch), Seq(0));
+                let from = stored::paid_key(&payer, Epoch(epoch), Seq(0));
                 let rows = reader.range(Column::History, &payer.0, &from, 1);
-                let Some((found, is_out, number)) = rows.first().and_then(|(key, _)| archive::read_history_key(key))
+                let Some((found, is_out, number)) = rows.first().and_then(|(key, _)| stored::read_history_key(key))
                 else {
                     break;
                 };
@@ -246,7 +246,7 @@ impl Accounts {
         let mut found: BTreeMap<_, _> = asked.await.unwrap_or_default();
         let reader = self.node.committed();
         let open: Vec<PaymentId> = ids.into_iter().filter(|id| !found.contains_key(id)).collect();
-        let stored = open.iter().filter_map(|id| Some((*id, archive::credited(&reader, id)?)));
+        let stored = open.iter().filter_map(|id| Some((*id, stored::credited(&reader, id)?)));
         reading(open.len(), || found.extend(stored));
         found
     }

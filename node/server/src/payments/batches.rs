@@ -1,6 +1,6 @@
 //! Reads stored batches with their applied records, and builds receipts from them.
 
-use smt_consensus::{Reader, archive};
+use smt_consensus::{Reader, stored};
 use smt_types::batch::{Batch, BatchTree};
 use smt_types::crypto::Cache;
 use smt_types::receipt::{AppliedPart, Receipt};
@@ -23,8 +23,8 @@ pub(crate) struct BatchRecord {
 impl BatchRecord {
     fn read(reader: &dyn Reader, digest: &Digest) -> Option<BatchRecord> {
         // Applied records are deleted together with their batch.
-        let applied = archive::applied(reader, digest);
-        let (batch, _) = archive::batch(reader, digest)?;
+        let applied = stored::applied(reader, digest);
+        let (batch, _) = stored::batch(reader, digest)?;
         Some(BatchRecord { batch, applied, tree: OnceLock::new() })
     }
 

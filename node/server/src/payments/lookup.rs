@@ -12,7 +12,7 @@ use smt_api::methods::GetTransaction;
 use smt_api::schema;
 use smt_api::stage::{Stage, core_stage, end_stage, rank};
 use smt_api::wire::{Decimal, Hex32, HexBytes};
-use smt_consensus::{Reject, archive};
+use smt_consensus::{Reject, stored};
 use smt_ledger::history::{SeqProof, StoredHistory};
 use smt_replica::peers::forwarded::CREDITED;
 use smt_types::{Canonical as _, Digest, Epoch, PaymentId, SignedPayment, Slot};
@@ -122,13 +122,13 @@ impl Lookup {
     /// [`ErrorKind::NotYet`] if no cut has decided the slot, [`ErrorKind::Pruned`] if its epoch was deleted.
     pub(crate) async fn get_seq_proof(&self, params: schema::ById) -> Result<schema::SeqProof, RpcError> {
         let id: PaymentId = params.id.into();
-        let asked = self.node.ask(move |replica, disk| replica.joined(disk, &id).or_else(|| archive::void(disk, &id)));
+        let asked = self.node.ask(move |replica, disk| replica.joined(disk, &id).or_else(|| stored::void(disk, &id)));
         let Some((batch, index, taken)) = asked.await? else {
             // Either the payment is known, or this returns the proper error.
             self.transaction(&id).await?;
             return Err(RpcError::new(ErrorKind::NotYet, "no cut has settled the payment's slot yet"));
         };
-        let batch = tokio::task::block_in_place(|| archive::batch(&self.node.committed(), &batch));
+        let batch = tokio::task::block_in_place(|| stored::batch(&self.node.committed(), &batch));
         let slot = batch.and_then(|(batch, _)| Some(batch.payments.get(usize::from(index))?.payment.slot()));
         self.prove_slot(slot.ok_or_else(no_seq_proof)?, taken).await
     }
@@ -173,8 +173,8 @@ impl Lookup {
     async fn transactions(&self, ids: &[PaymentId]) -> Result<Vec<Option<schema::Transaction>>, RpcError> {
         let reader = self.node.committed();
         let stored = ids.iter().filter_map(|id| {
-            let joined = archive::payment(&reader, id).map(Known::Joined);
-            Some((*id, joined.or_else(|| archive::void(&reader, id).map(Known::Void))?))
+            let joined = stored::payment(&reader, id).map(Known::Joined);
+            Some((*id, joined.or_else(|| stored::void(&reader, id).map(Known::Void))?))
         });
         let mut known: BTreeMap<PaymentId, Known> = node::reading(ids.len(), || stored.collect());
         let open: BTreeSet<PaymentId> = ids.iter().filter(|id| !known.contains_key(id)).copied().collect();
@@ -188,7 +188,7 @@ impl Lookup {
                     }
                     let Some((signed, position)) = live.remove(&id) else {
                         // A cut may have removed it from the live state since the first look.
-                        return archive::payment(disk, &id).map(|position| (id, Known::Joined(position)));
+                        return stored::payment(disk, &id).map(|position| (id, Known::Joined(position)));
                     };
                     let stage = replica.stage(disk, &signed.payment.slot(), &id)?;
                     Some((id, Known::Live(Box::new(signed), position, core_stage(stage))))
@@ -237,7 +237,7 @@ impl Lookup {
                 let here = self.node.id().shard;
                 // Old headers are deleted. Later headers build on them, so they were certified.
                 let reader = self.node.committed();
-                let read = || *epoch < archive::thinned(&reader) || archive::header(&reader, here, *epoch).is_some();
+                let read = || *epoch < stored::thinned(&reader) || stored::header(&reader, here, *epoch).is_some();
                 let certified = *certified.entry(*epoch).or_insert_with(read);
                 let stage = match certified {
                     _ if self.proofs.proven_epoch() >= Some(*epoch) => Stage::Proven,

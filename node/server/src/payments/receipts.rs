@@ -9,7 +9,7 @@ use crate::payments::batches::{Batches, Fresh};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{ById, ByIds, ReceiptReply};
 use smt_api::wire::HexBytes;
-use smt_consensus::archive;
+use smt_consensus::stored;
 use smt_consensus::timeouts::Wait;
 use smt_replica::peers::forwarded::RECEIPTS;
 use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
@@ -57,7 +57,7 @@ impl Receipts {
         let reader = self.node.committed();
         let stored = wanted
             .iter()
-            .map(|payment| archive::payment(&reader, &payment.id).map(|(digest, index, _)| Some((digest, index))));
+            .map(|payment| stored::payment(&reader, &payment.id).map(|(digest, index, _)| Some((digest, index))));
         let mut positions: Vec<Option<Option<(Digest, u16)>>> = node::reading(wanted.len(), || stored.collect());
         let open: Vec<Wanted> = positions.iter().zip(wanted).filter(|(p, _)| p.is_none()).map(|(_, w)| *w).collect();
         if open.is_empty() {

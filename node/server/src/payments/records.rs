@@ -8,7 +8,7 @@ use crate::proofs::paths::Paths;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::wire::HexBytes;
-use smt_consensus::archive;
+use smt_consensus::stored;
 use smt_ledger::history::{SeqProof, StoredHistory, Transactions};
 use smt_store::disk::Committed;
 use smt_types::log::position_of;
@@ -87,9 +87,9 @@ impl Records {
     /// The record of an operation that is in a cut, and the epoch of that cut.
     fn operation(&self, id: OperationId) -> Option<(Epoch, Record)> {
         let reader = self.node.committed();
-        let (ordinal, outcome) = archive::outcome(&reader, &id)?;
-        let (epoch, ..) = archive::log_cut(&reader, position_of(ordinal).0)?;
-        Some((epoch, Record::of_operation(id, ordinal, &outcome, &archive::notes(&reader, &id).events)))
+        let (ordinal, outcome) = stored::outcome(&reader, &id)?;
+        let (epoch, ..) = stored::log_cut(&reader, position_of(ordinal).0)?;
+        Some((epoch, Record::of_operation(id, ordinal, &outcome, &stored::notes(&reader, &id).events)))
     }
 
     async fn prove_credit(&self, id: PaymentId, epoch: Epoch) -> Result<HistoryReceipt, RpcError> {

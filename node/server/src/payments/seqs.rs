@@ -7,7 +7,7 @@ use crate::node;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{PayerReceipts, PayerReceiptsQuery};
 use smt_api::wire::HexBytes;
-use smt_consensus::{Ledger as _, Reader as _, archive};
+use smt_consensus::{Ledger as _, Reader as _, stored};
 use smt_store::Column;
 use smt_types::{Canonical as _, Epoch, Seq, Slot};
 
@@ -63,9 +63,9 @@ impl Lookup {
         let (reader, mut reads) = (self.node.committed(), 0..HISTORY_READS_MAX);
         let mut from = self.accounts.last_paid_in(slot, &mut reads)?;
         for _ in reads {
-            let (key, _) = reader.range(Column::Voided, &[], &archive::epoch_key(from), 1).pop()?;
+            let (key, _) = reader.range(Column::Voided, &[], &stored::epoch_key(from), 1).pop()?;
             let epoch = Epoch(u64::from_be_bytes(*key.first_chunk()?));
-            if archive::decision(&reader, epoch).is_some_and(|decision| decision.value.voids.contains(slot)) {
+            if stored::decision(&reader, epoch).is_some_and(|decision| decision.value.voids.contains(slot)) {
                 return Some(epoch);
             }
             from = epoch.next()?;

@@ -7,7 +7,7 @@ use crate::node::Node;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::wire::{AddressText, Decimal, HexBytes};
-use smt_consensus::archive;
+use smt_consensus::stored;
 use smt_ledger::history::{StoredHistory, Transactions};
 use smt_ledger::{CutTrie, light};
 use smt_proofs::Top;
@@ -101,7 +101,7 @@ impl Paths {
     /// [`ErrorKind::NotYet`] if no proof covers its epoch, or the proven cut is no longer in memory.
     pub(crate) async fn get_payment_proof(&self, params: schema::ById) -> Result<schema::PaymentProof, RpcError> {
         let id: PaymentId = params.id.into();
-        if archive::void(&self.node.committed(), &id).is_some() {
+        if stored::void(&self.node.committed(), &id).is_some() {
             return Err(RpcError::new(ErrorKind::SlotVoid, "the payment's slot is void: it will never be applied"));
         }
         let not_yet = |text: &str| RpcError::new(ErrorKind::NotYet, text);
@@ -117,7 +117,7 @@ impl Paths {
         })?;
         let path = || {
             let reader = self.node.committed();
-            let (batch, _) = archive::batch(&reader, &batch)?;
+            let (batch, _) = stored::batch(&reader, &batch)?;
             let payment = batch.payments.get(usize::from(index))?;
             let transactions = self.transactions_of(epoch)?;
             let proof = transactions.prove(&payment.payment.slot(), &StoredHistory::new(&reader, proven)).ok()?;

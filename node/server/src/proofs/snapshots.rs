@@ -13,7 +13,7 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{GetGlobalCut, GetHandOvers, GetLink, GetSnapshot};
 use smt_api::schema;
 use smt_api::wire::{Decimal, Hex32, HexBytes};
-use smt_consensus::archive;
+use smt_consensus::stored;
 use smt_consensus::topology::district;
 use smt_hierarchy::{Summary, is_in};
 use smt_ledger::history::StoredHistory;
@@ -118,10 +118,10 @@ impl Snapshots {
             return self.node.certified(shard, epoch);
         }
         let reader = self.node.committed();
-        let from = |epoch: u64| archive::headers(&reader, shard, Epoch(epoch), 1).pop();
+        let from = |epoch: u64| stored::headers(&reader, shard, Epoch(epoch), 1).pop();
         let end_us = self.node.handle.folded().end_us(round);
         let is_own = shard == self.node.id().shard;
-        let newest = || archive::newest_of(&reader, shard).map_or(0, |epoch| epoch.0);
+        let newest = || stored::newest_of(&reader, shard).map_or(0, |epoch| epoch.0);
         // Stamps ascend with epochs.
         let (mut found, mut first, mut last) =
             (None, 0, if is_own { self.node.handle.status().epoch } else { newest() });
@@ -342,7 +342,7 @@ impl Snapshots {
         let shard = self.node.shard(&params.shard)?;
         let is_own = shard == self.node.id().shard;
         let newest = self.node.handle.status().epoch;
-        let first = self.node.first_kept().max(archive::thinned(&self.node.committed()));
+        let first = self.node.first_kept().max(stored::thinned(&self.node.committed()));
         let certified = match (&params.epoch, &params.round) {
             (Some(epoch), _) => self.node.certified(shard, Epoch(epoch.0)),
             (None, Some(round)) => self.snapshot_of_round(shard, round.0),
@@ -350,7 +350,7 @@ impl Snapshots {
                 (newest.saturating_sub(8)..=newest).rev().find_map(|epoch| self.node.certified(shard, Epoch(epoch)))
             }
             (None, None) => {
-                archive::newest_of(&self.node.committed(), shard).and_then(|epoch| self.node.certified(shard, epoch))
+                stored::newest_of(&self.node.committed(), shard).and_then(|epoch| self.node.certified(shard, epoch))
             }
         };
         let is_deleted = is_own && params.epoch.is_some_and(|epoch| epoch.0 < first.0);

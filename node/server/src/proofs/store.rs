@@ -9,7 +9,7 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::wire::{Decimal, HexBytes, ShardWord};
 use smt_base::durable;
-use smt_consensus::archive;
+use smt_consensus::stored;
 use smt_consensus::verify::Refused;
 use smt_genesis::{LightKey, NetworkKey};
 use smt_proofs::{Held, Refusal, RoundProof, Rounds, Top};
@@ -210,7 +210,7 @@ impl ProofStore {
         if let Some(seen) = self.node.certified(shard, epoch) {
             return if seen.header == *header { Ok(()) } else { contradicts() };
         }
-        match archive::headers(&self.node.committed(), shard, epoch, 1).pop().map(|certified| certified.header) {
+        match stored::headers(&self.node.committed(), shard, epoch, 1).pop().map(|certified| certified.header) {
             Some(later)
                 if header.lamport > later.lamport || header.dense > later.dense || !header.levels.le(&later.levels) =>
             {
@@ -251,7 +251,7 @@ impl ProofStore {
         let epoch_us = u64::from(self.node.view.genesis.epoch_ms).saturating_mul(1_000);
         let silence_us = epoch_us.saturating_mul(SILENT_EPOCHS).max(SILENCE_US_MIN);
         let newest =
-            archive::newest_of(&self.node.committed(), shard).and_then(|epoch| self.node.certified(shard, epoch));
+            stored::newest_of(&self.node.committed(), shard).and_then(|epoch| self.node.certified(shard, epoch));
         newest.is_some_and(|newest| self.node.view.clock.now().abs_diff(newest.header.dense.time_us) < silence_us)
     }
 

@@ -18,7 +18,7 @@ use smt_api::convert::address_text;
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema::{self, Activity, ActivityQuery, ActivityStep, RecentPayment, ShardStatus, Timing};
 use smt_api::wire::Decimal;
-use smt_consensus::archive;
+use smt_consensus::stored;
 use smt_consensus::topology::district;
 use smt_ledger::objects::LiveObjects;
 use smt_replica::peers::forwarded::{TIME_TO_FINAL, TIMED};
@@ -177,7 +177,7 @@ impl Monitor {
         let Some(position) = self.lookup.transaction(&params.id.into()).await?.batch else {
             return Ok(Timing::default());
         };
-        let stored = block_in_place(|| archive::batch(&self.node.committed(), &Digest(position.header.0)));
+        let stored = block_in_place(|| stored::batch(&self.node.committed(), &Digest(position.header.0)));
         let (batch, _) =
             stored.ok_or_else(|| RpcError::new(ErrorKind::Pruned, "the payment's batch was deleted here"))?;
         let gateway = NodeId { replica: ReplicaIndex(position.gateway), ..self.node.id() };

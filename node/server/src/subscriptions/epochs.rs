@@ -11,7 +11,7 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::GetSnapshot;
 use smt_api::schema::{EpochEvent, Event, GapEvent, Snapshot, SnapshotQuery};
 use smt_api::wire::Decimal;
-use smt_consensus::archive;
+use smt_consensus::stored;
 use smt_types::header::CertifiedHeader;
 use smt_types::{Epoch, ShardAddress};
 use tokio::sync::broadcast::error::RecvError;
@@ -100,8 +100,7 @@ async fn deliver(node: &Node, next: &mut u64, mut news: Option<EpochEvent>, sink
     loop {
         let before = *next;
         let expected = news.as_ref().is_some_and(|event| event.epoch.0 == before);
-        let stored =
-            if expected { Vec::new() } else { archive::headers(&node.committed(), shard, Epoch(before), PAGE) };
+        let stored = if expected { Vec::new() } else { stored::headers(&node.committed(), shard, Epoch(before), PAGE) };
         let is_last = stored.len() < PAGE;
         let mut known: Vec<EpochEvent> = stored.iter().map(event_of).collect();
         if is_last

@@ -2,8 +2,8 @@
 //!
 //! [`smt_consensus::prune`] decides what to delete in which order. After a crash at any point, the rest is found again.
 
-use smt_consensus::archive;
 use smt_consensus::prune::{Horizon, Pruner, Retention, Written};
+use smt_consensus::stored;
 use smt_replica::ReplicaHandle;
 use smt_store::disk::Disk;
 use smt_store::{Durability, Reclaimer, StoreError};
@@ -66,7 +66,7 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
             debug!(%node, first = horizon.epoch.0, rows, "deleted old epochs");
         }
         if retained > 0 {
-            block_in_place(|| reclaimer.reclaim(&store, written.forget(archive::pruned(&disk))))?;
+            block_in_place(|| reclaimer.reclaim(&store, written.forget(stored::pruned(&disk))))?;
         }
     }
     Ok(())

@@ -156,7 +156,7 @@ fn a_prepared_cut_outlasts_a_restart_of_all() {
     (1..8).for_each(|to| lab.hand(0, to, if to <= 5 { x.clone() } else { y.clone() }));
     lab.operate(1, 1, &call(&lab, 2, 0));
     lab.live(300_000, |mail| mail.message.kind() != "report");
-    let suspecting = archive::report(&lab.places[1].store, Epoch(1), View(0)).expect("it suspects");
+    let suspecting = stored::report(&lab.places[1].store, Epoch(1), View(0)).expect("it suspects");
     for to in 1..=5 {
         [0, 8].into_iter().for_each(|liar| lab.hand(liar.into(), to, prepare_entry(&lab, liar, point)));
         lab.hand(0, to, signed(Report { replica: ReplicaIndex(0), log: point, ..suspecting.clone() }));
@@ -211,7 +211,7 @@ fn a_cut_is_stamped_above_the_header_of_its_credits() {
     lab.stop(liar.0.into());
     let source = lab.places[4].id.shard;
     let CertifiedHeader { header, changes, .. } =
-        archive::header(&lab.places[4].store, source, lab.replica(4).decided()).unwrap();
+        stored::header(&lab.places[4].store, source, lab.replica(4).decided()).unwrap();
     let sources =
         Bounded::truncated(vec![SourceCount { source, count: 1, epoch: header.epoch, chain: changes.0[0].sent.chain }]);
     let mut reports = proposal.reports.to_vec();
@@ -223,7 +223,7 @@ fn a_cut_is_stamped_above_the_header_of_its_credits() {
     proposal.signature = sign(liar, proposal.digest());
     (0..4).for_each(|to| lab.hand(liar.0.into(), to, Message::Proposal(Box::new(proposal.clone()))));
     lab.live(3 * SECOND, |_| true);
-    let cuts = (1..).map_while(|epoch| archive::decision(&lab.places[0].store, Epoch(epoch)));
+    let cuts = (1..).map_while(|epoch| stored::decision(&lab.places[0].store, Epoch(epoch)));
     let stamps: Vec<_> = cuts.filter(|cut| !cut.value.consumed.is_empty()).map(|cut| cut.value.dense).collect();
     assert!(stamps.len() == 1 && stamps[0] > header.dense, "{stamps:?}, {:?}", header.dense);
 }
@@ -241,7 +241,7 @@ fn what_a_proposal_names_is_fetched_from_its_proposer() {
         kind => kind == "applied",
     };
     lab.live(250_000, |mail| !is_hidden(mail));
-    let cut = archive::decision(&lab.places[0].store, Epoch(8)).expect("it is decided");
+    let cut = stored::decision(&lab.places[0].store, Epoch(8)).expect("it is decided");
     assert_eq!((cut.commits.view, cut.value.bits.len()), (View(0), 1));
 }
 
