@@ -95,11 +95,12 @@ pub fn decode_named<P: DeserializeOwned>(mut named: Value) -> Result<P, RpcError
         Err(error) => error.into_inner().to_string(),
     };
     // Each parameter is decoded alone. An error without a path only reports that the others are missing.
-    let culprit = names::<P>().iter().find(|name| {
-        let alone = named.get_mut(name).map(|value| Value::from_iter([(**name, value.take())]));
-        alone.is_some_and(|alone| decode(&alone).is_err_and(|error| error.path().iter().next().is_some()))
+    let culprit = names::<P>().iter().find_map(|name| {
+        let alone = Value::from_iter([(*name, named.get_mut(name)?.take())]);
+        let error = decode(&alone).err().filter(|error| error.path().iter().next().is_some())?;
+        Some((format!("{name}: "), error.into_inner().to_string()))
     });
-    let field = culprit.map(|name| format!("{name}: ")).unwrap_or_default();
+    let (field, text) = culprit.unwrap_or((String::new(), text));
     Err(match text.strip_prefix(BAD_ENCODING) {
         Some(text) => RpcError::new(ErrorKind::BadEncoding, format!("{field}{text}")),
         None => RpcError::new(ErrorKind::InvalidParams, format!("{field}{text}")),
