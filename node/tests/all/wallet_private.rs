@@ -185,8 +185,16 @@ fn a_lying_endpoint_neither_changes_a_balance_nor_gets_anything_paid_twice() {
     let (alice, bob) = (behind_proxy(0), dev.user(1));
     bob.done("pool show");
     alice.done("shield KEY --amount 1000");
-    assert_eq!(alice.balance(), 1_000);
-    let before_payment = proxy.seen();
+    // The wallet's last two proofs are replayed below. If a cut fell between them, the wallet would notice that first.
+    let before_payment = loop {
+        assert_eq!(alice.balance(), 1_000);
+        let seen = proxy.seen();
+        let proofs = seen.iter().rev().filter(|(request, _)| request["method"] == "smt_getObjectProof");
+        let epochs = Vec::from_iter(proofs.take(2).map(|(_, reply)| reply["result"]["epoch"].clone()));
+        if epochs[0] == epochs[1] {
+            break seen;
+        }
+    };
 
     // It claims a refusal, then a success, and submits the transfer only afterwards.
     let send = |amount: u64| format!("send KEY --to {} --amount {amount}", bob.address());
