@@ -13,7 +13,7 @@ pub const RESPONSE_BYTES_MAX: usize = 8 << 20;
 /// Most bytes of a request from a peer that is no committee member. A follower forwards arguments of 64 KiB in hexadecimal.
 pub const OTHER_REQUEST_BYTES_MAX: usize = 132 << 10;
 /// Most requests under way on the connection of a peer that is no committee member.
-pub const OTHER_PEER_REQUESTS_MAX: usize = 4;
+pub const OTHER_PEER_REQUESTS_MAX: usize = 6;
 /// Most bytes of a one-way message.
 pub const MESSAGE_BYTES_MAX: usize = 4 << 20;
 /// Most bytes of a gossiped body: libp2p's 64 KiB less room for the topic and the envelope.
@@ -99,7 +99,7 @@ pub struct Limits {
     pub reading_bytes_max: usize,
     /// Inbound connections of peers that are no committee members. Beyond, the oldest of the address with most of them is closed.
     pub other_peers_max: u32,
-    /// Requests of such peers under way, over all of them; further ones are refused. Each connection may have four, so this bounds only what
+    /// Requests of such peers under way, over all of them; further ones are refused. Each connection may have six, so this bounds only what
     /// closed connections leave behind.
     pub other_requests_max: usize,
     /// Inbound connections whose hello is not done; further ones are refused, except a few from each address of the book. Each holds some

@@ -6,6 +6,7 @@
 //! | [`run`], [`dev`] | run one replica; run a whole network in one process |
 //! | [`join`], [`faucet`] | join a network through any endpoint; make the key of a test network's faucet |
 //! | [`admin`] | what a node operator does beside a node: `status`, `peers`, `seat`, `rules`, `snapshot`, `db`, `config`, `log-level` |
+//! | [`archive`] | verify, copy, prune and export a shard's history; statements for auditors |
 //! | [`wallet`], [`object`] | payments; programs and shared objects |
 //! | [`network`], [`completions`] | names for networks; completions for shells |
 //! | [`explorer`] | writes the explorer as static files |
@@ -16,6 +17,7 @@
 #![deny(clippy::print_stdout, clippy::print_stderr)]
 
 pub mod admin;
+pub mod archive;
 pub mod completions;
 pub mod dev;
 pub mod explorer;

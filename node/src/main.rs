@@ -10,6 +10,7 @@ use smt_node::admin::{
     BudgetsCommand, ConfigCommand, DbCommand, LogLevelCommand, PeersCommand, RulesCommand, SeatCommand,
     SnapshotCommand, StatusCommand,
 };
+use smt_node::archive::ArchiveCommand;
 use smt_node::completions::CompletionsCommand;
 use smt_node::dev::{DevCommand, DevSettings};
 use smt_node::explorer::ExplorerCommand;
@@ -73,6 +74,7 @@ enum Command {
     Join(JoinCommand),
     Faucet(FaucetCommand),
     Snapshot(SnapshotCommand),
+    Archive(ArchiveCommand),
     Status(StatusCommand),
     Peers(PeersCommand),
     Seat(SeatCommand),
@@ -114,6 +116,7 @@ fn main() -> ExitCode {
         }
         Command::Faucet(faucet) => with_logging(log, || ended(faucet.run().map(|()| ExitCode::SUCCESS))),
         Command::Snapshot(snapshot) => with_logging(log, || ended(snapshot.run().map(|()| ExitCode::SUCCESS))),
+        Command::Archive(archive) => with_logging(log, || ended(archive.run().map(|()| ExitCode::SUCCESS))),
         Command::Status(status) => with_logging(log, || ended(status.run())),
         Command::Peers(peers) => with_logging(log, || ended(peers.run())),
         Command::Seat(seat) => with_logging(log, || ended(seat.run().map(|()| ExitCode::SUCCESS))),

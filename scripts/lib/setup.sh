@@ -7,7 +7,7 @@
 #   build       all that compiling the node takes: Rust, compilers for C and C++, and RocksDB
 #   nextest     the runner of Rust's tests
 #   wasm        Rust's standard library for WebAssembly
-#   python      Python 3.11 with the client's libraries and pytest. Sets CLIENT_PYTHON and PYTHONPATH
+#   python      Python 3.11 with the client's libraries, pytest and DuckDB. Sets CLIENT_PYTHON and PYTHONPATH
 #   node        Node 20 and npm
 #   chromium    a browser
 #   linter      shellcheck, for the shell scripts
@@ -151,7 +151,7 @@ provide_python() {
     return 0
   fi
   local venv=$out/venv requirements
-  requirements=$(cat "$root/sdk/python/smt_client/requirements.txt" && echo 'pytest>=9,<10')
+  requirements=$(cat "$root/sdk/python/smt_client/requirements.txt" && printf '%s\n' 'pytest>=9,<10' 'duckdb-cli>=2,<3')
   if [[ ! -x "$venv/bin/python" || "$(cat "$venv/requirements.txt" 2>/dev/null)" != "$requirements" ]]; then
     say "Installing Python's libraries into $venv"
     python3 -m venv --clear "$venv"

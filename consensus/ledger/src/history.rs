@@ -1,7 +1,7 @@
 //! The history of a shard: which payments were kept, in which epoch, for ever.
 //!
 //! The *transaction trie* of an epoch maps H(TransactionKey, slot) to what became of the slot: `0 ‖ payment id`, or `1`
-//! where it was passed without a payment. It also has a leaf for each [`Record`]: operations with their outcomes and events, credits from
+//! where it was passed without a payment. It also has a leaf for each [`Record`](smt_types::proof::Record): operations with their outcomes and events, credits from
 //! other shards, the payments of objects, their replies to keys, and the fees. Sums are 0, the root depth is 0.
 //!
 //! One entry per epoch, H(EpochTransactions, epoch u64 ‖ root hash ‖ count u32), is appended to the shard's
@@ -9,13 +9,16 @@
 //! epoch. The state commits to H(History, size u64 ‖ hash). Its nodes are stored as they are completed, some two an epoch, so that
 //! each payment stays provable ([`SlotProof`]) as long as its batch is kept.
 
+mod body;
+
+pub use body::{Body, RanEntry};
+
 use smt_consensus::ports::{Column, Reader, Write};
-use smt_consensus::{index, stored};
-use smt_trie::{History, HistoryError, HistoryNodes, InclusionProof, Key, Leaf, Settings, Trie};
-use smt_types::credit::Credit;
+use smt_consensus::stored;
+use smt_trie::{History, HistoryError, HistoryNodes, InclusionProof, Key, Leaf, PROOF_BYTES_MAX, Settings, Trie};
 pub use smt_types::proof::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError};
-use smt_types::proof::{RECORD_LEAF, Record, slot_key};
-use smt_types::{Bounded, Canonical, Digest, Domain, Epoch, PaymentId, Slot, hash};
+use smt_types::proof::{RECORD_LEAF, StateParts, slot_key};
+use smt_types::{Bounded, Canonical, Digest, Domain, Epoch, Slot, hash};
 
 /// Number of transactions from which building their trie is worth partitions and threads.
 const LARGE_EPOCH: usize = 4096;
@@ -29,14 +32,29 @@ pub struct Entry {
     pub fate: Fate,
 }
 
+/// What the history commits to for one epoch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, borsh::BorshSerialize, borsh::BorshDeserialize)]
+pub struct TransactionsRoot {
+    /// The root hash of the epoch's transaction trie.
+    pub hash: Digest,
+    /// The number of its slots and records.
+    pub count: u32,
+}
+
+impl TransactionsRoot {
+    /// The entry that the cut of `epoch` appends to the history.
+    #[must_use]
+    pub fn entry(&self, epoch: Epoch) -> Digest {
+        hash::hash_of(Domain::EpochTransactions, &(epoch, self.hash, self.count))
+    }
+}
+
 /// The transactions of one epoch, and what the history has of them.
 #[derive(Clone, Debug)]
 pub struct Transactions {
     epoch: Epoch,
     count: u32,
     trie: Trie,
-    /// The recorded credits, if they were read from the store.
-    credits: Vec<Credit>,
 }
 
 impl Transactions {
@@ -51,7 +69,7 @@ impl Transactions {
     /// An epoch without transactions yet; about `expected` will be added.
     pub(crate) fn none(epoch: Epoch, expected: usize) -> Transactions {
         let settings = if expected < LARGE_EPOCH { Settings::small(0) } else { Settings::default() };
-        Transactions { epoch, count: 0, trie: Trie::with_settings(settings), credits: Vec::new() }
+        Transactions { epoch, count: 0, trie: Trie::with_settings(settings) }
     }
 
     /// Adds transactions at other slots. `None` as for [`Transactions::new`].
@@ -59,30 +77,6 @@ impl Transactions {
         let leaf = |entry: &Entry| (slot_key(&entry.slot), Some(Leaf { value: entry.fate.to_bytes(), sum: 0 }));
         let leaves: Vec<_> = entries.into_iter().map(leaf).collect();
         self.add_leaves(&leaves, leaves.len())
-    }
-
-    /// Those of an epoch that a replica keeps. Cost: reads the epoch's batches, some microseconds a payment.
-    #[must_use]
-    pub fn stored(epoch: Epoch, reader: &dyn Reader) -> Option<Transactions> {
-        let (joined, credits) = index::contents(reader, epoch).unwrap_or_default();
-        // Read last: while there is a decision, nothing of its epoch is deleted, and an epoch without joined payments had none.
-        let voids = stored::decision(reader, epoch)?.value.voids;
-        let kept = joined.into_iter().map(|(slot, id)| Entry { slot, fate: Fate::Payment(id) });
-        let passed = voids.iter().map(|slot| Entry { slot: *slot, fate: Fate::Void });
-        let mut transactions = Transactions::new(epoch, &kept.chain(passed).collect::<Vec<_>>())?;
-        let operations = stored::operations(reader, epoch).into_iter();
-        let operations = operations.map(|(id, ordinal, outcome)| {
-            Record::of_operation(id, ordinal, &outcome, &stored::notes(reader, &id).events)
-        });
-        transactions
-            .add_records(operations.chain(credits.iter().cloned().map(Record::Credit)).map(|record| record.key()))?;
-        Some(Transactions { credits, ..transactions })
-    }
-
-    /// The credit with this id, among transactions that were read from the store.
-    #[must_use]
-    pub fn credit(&self, id: &PaymentId) -> Option<&Credit> {
-        self.credits.iter().rfind(|credit| credit.payment == *id)
     }
 
     /// Their epoch.
@@ -108,10 +102,16 @@ impl Transactions {
         Some(())
     }
 
+    /// The root of their trie, and their number.
+    #[must_use]
+    pub fn root(&self) -> TransactionsRoot {
+        TransactionsRoot { hash: Digest(self.trie.root().hash), count: self.count }
+    }
+
     /// The entry of the history.
     #[must_use]
     pub fn entry(&self) -> Digest {
-        hash::hash_of(Domain::EpochTransactions, &(self.epoch, self.trie.root().hash, self.count))
+        self.root().entry(self.epoch)
     }
 
     /// What became of `slot` in this epoch, provable against `nodes`, the history at a later cut or this one's.
@@ -134,8 +134,14 @@ impl Transactions {
             count: self.count,
             transactions: Digest(self.trie.root().hash),
             history: Bounded::truncated(InclusionProof::new(nodes, index, nodes.size())?.encode()),
-            trie: Bounded::truncated(self.trie.prove(key).encode()),
+            trie: self.path(key),
         })
+    }
+
+    /// The part of such a proof that leads from the root of the transactions to the leaf with `key`.
+    #[must_use]
+    pub fn path(&self, key: &Key) -> Bounded<u8, PROOF_BYTES_MAX> {
+        Bounded::truncated(self.trie.prove(key).encode())
     }
 }
 
@@ -151,6 +157,19 @@ impl<'a> StoredHistory<'a> {
     #[must_use]
     pub fn new(reader: &'a dyn Reader, epoch: Epoch) -> StoredHistory<'a> {
         StoredHistory { reader, epoch }
+    }
+}
+
+impl StoredHistory<'_> {
+    /// The history as its appender needs it. Returns `None` unless this store has executed or fetched the cut.
+    #[must_use]
+    pub fn frontier(&self) -> Option<History> {
+        let size = self.size();
+        let mut bytes = size.to_bytes();
+        for height in (0..64u8).rev().filter(|height| size >> height & 1 == 1) {
+            bytes.extend(self.node(height, (size >> height) ^ 1)?);
+        }
+        History::from_bytes(&bytes, bytes.len()).ok()
     }
 }
 
@@ -172,6 +191,18 @@ pub fn node_write(height: u8, index: u64, hash: &smt_trie::Hash) -> Write {
 
 fn node_key(height: u8, index: u64) -> Vec<u8> {
     [&[height][..], &index.to_be_bytes()].concat()
+}
+
+/// The row with the parts of the state after a cut. A store knows the cut's `transactions` only if it has executed the cut.
+pub(crate) fn parts_write(epoch: Epoch, parts: StateParts, transactions: Option<TransactionsRoot>) -> Write {
+    stored::put(Column::Parts, stored::epoch_key(epoch), &(parts, transactions))
+}
+
+/// The parts of the state after a cut, and the root of its transactions if this store has executed it. They are pruned with the cut's votes.
+#[must_use]
+pub fn stored_parts(reader: &dyn Reader, epoch: Epoch) -> Option<(StateParts, Option<TransactionsRoot>)> {
+    let row = reader.get(Column::Parts, &stored::epoch_key(epoch))?;
+    Canonical::from_bytes(&row, row.len()).ok()
 }
 
 /// Appends an epoch to the history, and writes the nodes that this completes.

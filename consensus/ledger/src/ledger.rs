@@ -332,6 +332,7 @@ impl ShardLedger {
             self.objects.change_rules(rules);
         }
         writes.push(self.meta_write(self.saved.extent));
+        writes.push(history::parts_write(epoch, self.parts(), Some(transactions.root())));
         let changes = link_changes(&plan.links);
         self.links.extend(plan.links);
         let displaced = self.live.rebase(&self.accounts, &plan.entries);

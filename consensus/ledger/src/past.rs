@@ -93,9 +93,12 @@ impl Past {
 /// The accounts of one cut.
 #[derive(Clone, Debug)]
 pub struct CutAccounts {
-    pub(crate) shard: ShardAddress,
-    pub(crate) parts: StateParts,
-    pub(crate) accounts: Vec<(Address, Account)>,
+    /// The shard.
+    pub shard: ShardAddress,
+    /// The parts of its state after the cut.
+    pub parts: StateParts,
+    /// All accounts, in any order.
+    pub accounts: Vec<(Address, Account)>,
 }
 
 /// The accounts of one cut, ready for proofs.
@@ -120,6 +123,12 @@ impl CutAccounts {
 }
 
 impl CutTrie {
+    /// Whether the accounts are those that the parts commit to.
+    #[must_use]
+    pub fn matches_parts(&self) -> bool {
+        (self.trie.root().hash, self.trie.root().sum) == (self.parts.accounts.0, self.parts.supply.0)
+    }
+
     /// The account, or its absence, provable against the header of this cut.
     #[must_use]
     pub fn account_proof(&self, address: &Address) -> AccountProof {

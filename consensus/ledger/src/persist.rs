@@ -55,7 +55,8 @@ impl ShardLedger {
     pub fn replacing(&self) -> Vec<Write> {
         let links = self.links.iter().map(|(peer, link)| link_write(*peer, link));
         let peaks = self.history.peaks().map(|(height, index, peak)| history::node_write(height, index, peak));
-        links.chain(peaks).chain([self.meta_write(Extent::whole(self.saved.extent.side, &self.trie))]).collect()
+        let meta = self.meta_write(Extent::whole(self.saved.extent.side, &self.trie));
+        links.chain(peaks).chain([history::parts_write(self.epoch, self.parts(), None), meta]).collect()
     }
 
     /// Reads the ledger of `shard` back, live = cut. The caller compares [`ShardLedger::state_root`] with the header of

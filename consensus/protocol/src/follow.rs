@@ -1,21 +1,20 @@
 //! Answers to followers, read from the store of any replica.
 //!
 //! A follower is a [`Replica`](crate::Replica) without a seat in the committee
-//! ([`NodeId::follower`](smt_types::message::NodeId::follower)): it signs nothing, and nobody sends it anything unasked. It sends the same requests
-//! as a replica that was away.
-//! They are answered from stored records alone and take no time of the replica's thread.
+//! ([`NodeId::follower`](smt_types::message::NodeId::follower)): it signs nothing, and nobody sends it anything unasked. It gets whole
+//! cuts from a stream ([`cut`]), as a replica does that was away, and requests whatever else it lacks ([`answer`]). Both are read from stored
+//! records alone, so they take no time of the replica's thread.
 
 use crate::config::ANSWER_BYTES;
-use crate::ports::Reader;
-use crate::{links, stored};
+use crate::ports::{Column, Reader};
+use crate::{index, links, stored};
+use smt_types::credit::{ChainPart, Stretch};
+use smt_types::cut::Decision;
 use smt_types::message::{Ask, Message, Time};
-use smt_types::{Epoch, ShardAddress};
+use smt_types::{Digest, Epoch, ShardAddress};
 
 /// Headers in one answer.
 const HEADERS_MAX: usize = 16;
-
-/// Bytes of batches that come with a decided cut; the rest are asked for one by one.
-const BATCH_BYTES_MAX: usize = 5 << 20;
 
 /// Answers a follower's request to a replica of shard `here`. Empty where there is nothing to say, and for requests that only replicas
 /// ask. `now_us`: the wall clock.
@@ -36,7 +35,6 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
         Ask::Consumed { by, of, .. } if *of == here => {
             stored::linked_header(reader, *by).map(|header| Message::Header(Box::new(header))).into_iter().collect()
         }
-        Ask::Cut(epoch) => cut(reader, here, *epoch),
         Ask::HandOvers(known) => stored::hand_overs_for(reader, known),
         Ask::Batch(digest) => {
             let batch = stored::batch(reader, digest).map(|(batch, _)| Message::Batch(Box::new(batch), None));
@@ -51,18 +49,47 @@ pub fn answer(reader: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -
     }
 }
 
-/// A decided cut: its batches first, then the decision, then its header. Each can be used as it comes.
-fn cut(reader: &dyn Reader, here: ShardAddress, epoch: Epoch) -> Vec<Message> {
-    let Some(decision) = stored::decision(reader, epoch) else { return Vec::new() };
-    let mut bytes = 0usize;
-    let stored = decision.value.bits.iter().map_while(|entry| {
-        let (batch, _) = stored::batch(reader, &entry.header)?;
-        bytes = bytes.saturating_add(borsh::object_length(&batch).ok()?);
-        (bytes <= BATCH_BYTES_MAX).then(|| Message::Batch(Box::new(batch), None))
-    });
-    let mut messages: Vec<Message> = stored.collect();
-    messages.push(Message::Decision(Box::new(decision)));
-    let header = stored::header(reader, here, epoch);
-    messages.extend(header.map(|header| Message::Header(Box::new(header))));
-    messages
+/// Everything that a node needs to execute the cut of `epoch`, in the order in which it can use it: the decision, the credits, the entries, the
+/// batches, and last the certified header if there is one yet. The first `skip` messages are left out, and the others are read when they are
+/// needed.
+///
+/// Returns `None` if this store has not executed the cut, or has deleted it.
+pub fn cut(
+    reader: &dyn Reader,
+    here: ShardAddress,
+    epoch: Epoch,
+    skip: usize,
+) -> Option<impl Iterator<Item = Message>> {
+    let decision = stored::decision(reader, epoch).filter(|_| !stored::is_fetched(reader, epoch))?;
+    let batches: Vec<Part> = decision.value.bits.iter().map(|entry| Part::Batch(entry.header)).collect();
+    let mut parts = vec![Part::Decision(Box::new(decision))];
+    for (source, ends) in index::consumed_parcels(reader, epoch) {
+        parts.extend(stretches(reader, source, &ends).map(|parcels| Part::Chain(ChainPart { source, parcels })));
+    }
+    parts.extend(stored::entry_keys(reader, epoch).map(|(position, term)| Part::Entry(position, term)));
+    let read = move |part| match part {
+        Part::Decision(decision) => Some(Message::Decision(decision)),
+        Part::Chain(part) => Some(Message::Chain(Box::new(part))),
+        Part::Entry(position, term) => Some(Message::Entry(Box::new(stored::entry(reader, position, term)?), None)),
+        Part::Batch(digest) => Some(Message::Batch(Box::new(stored::batch(reader, &digest)?.0), None)),
+        Part::Header => Some(Message::Header(Box::new(stored::header(reader, here, epoch)?))),
+    };
+    Some(parts.into_iter().chain(batches).chain([Part::Header]).skip(skip).filter_map(read))
+}
+
+/// One message of a cut, or the key of its row.
+enum Part {
+    Decision(Box<Decision>),
+    Chain(ChainPart),
+    Entry(u64, Epoch),
+    Batch(Digest),
+    Header,
+}
+
+/// The parcels from `source` that end at the counts `ends`, the last stretch first, because that is how a receiver verifies them.
+fn stretches(reader: &dyn Reader, source: ShardAddress, ends: &[u64]) -> impl Iterator<Item = Stretch> {
+    let first = ends.first().map_or(0, |end| end.saturating_sub(1));
+    let ending_at = move |count| stored::stretch(reader, Column::Inbox, source, first, count);
+    let earlier = move |later: &Stretch| ending_at(later.0.first()?.before().count);
+    std::iter::successors(ends.last().copied().and_then(ending_at), earlier)
 }

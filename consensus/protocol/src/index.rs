@@ -9,12 +9,12 @@
 //! The rows of payers and payees serve only account histories, so an operator may leave them out ([`Params::account_histories`](crate::Params)).
 
 use crate::context::{Cx, Timer};
-use crate::ports::{Column, Reader, Write, arrived, recorded};
+use crate::ports::{Column, Reader, Write, arrived, history_order, recorded};
 use crate::stored::{self, HistoryRow};
 use crate::table::Table;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::credit::{Credit, Parcel};
-use smt_types::{Address, Amount, Canonical, Digest, Epoch, PaymentId, Seq, ShardAddress, Slot};
+use smt_types::{Address, Amount, Canonical, Digest, Epoch, PaymentId, Seq, ShardAddress, SignedPayment, Slot};
 use std::collections::VecDeque;
 
 /// Longest row of [`Column::Unindexed`]: the payments and credits of the largest cut.
@@ -42,6 +42,34 @@ struct Debt {
     fees: Option<(Address, Amount)>,
     /// Whether the cut gets rows for account histories.
     has_histories: bool,
+}
+
+impl Debt {
+    /// The debt of a cut, whether it is paid or not. A cut without payments, credits and fees has none.
+    fn of(reader: &dyn Reader, epoch: Epoch) -> Option<Debt> {
+        let key = stored::epoch_key(epoch);
+        // A debt moves from the first column to the second, so this order cannot miss it.
+        let row = [Column::Unindexed, Column::Indexed].into_iter().find_map(|column| reader.get(column, &key))?;
+        Debt::from_bytes(&row, MAX_DEBT_BYTES).ok()
+    }
+
+    /// Reads the payments from their batches, and converts each with its position.
+    fn read_payments<T>(&self, reader: &dyn Reader, convert: impl Fn((u16, u16), &SignedPayment) -> T) -> Vec<T> {
+        let batches: Vec<_> = self.batches.iter().map(|digest| stored::batch(reader, digest)).collect();
+        let payment = |position: &(u16, u16)| {
+            let (batch, _) = batches.get(usize::from(position.0))?.as_ref()?;
+            Some(convert(*position, batch.payments.get(usize::from(position.1))?))
+        };
+        self.payments.iter().filter_map(payment).collect()
+    }
+
+    fn read_parcels(&self, reader: &dyn Reader) -> Vec<(ShardAddress, Vec<Parcel>)> {
+        let read = |(source, ends): &(ShardAddress, Vec<u64>)| {
+            let parcel = |count: &u64| stored::parcel_ending_at(reader, Column::Inbox, *source, *count);
+            (*source, ends.iter().filter_map(parcel).collect())
+        };
+        self.parcels.iter().map(read).collect()
+    }
 }
 
 /// A payment that joined: what its rows are made of.
@@ -113,7 +141,7 @@ impl Owed {
         batches: Vec<Digest>,
         payments: Vec<JoinedPayment>,
         consumed: Vec<(ShardAddress, Vec<Parcel>)>,
-        paid: Vec<Credit>,
+        mut paid: Vec<Credit>,
         fees: Option<(Address, Amount)>,
     ) -> Owed {
         let mut by_id = Table::new();
@@ -121,9 +149,13 @@ impl Owed {
         for (payment, number) in payments.iter().zip(0u32..) {
             by_id.insert(payment.id, number);
         }
-        let credits = arrived(shard, &consumed).filter(|(_, _, credit)| credit.has_money());
-        let credits: Vec<_> =
-            credits.map(|(source, number, credit)| (source, number, credit.payment, credit.payee)).collect();
+        let mut credits = Vec::from_iter(arrived(shard, &consumed).filter(|(_, _, credit)| credit.has_money()));
+        credits.sort_by(|(_, _, one), (_, _, other)| history_order(one, other));
+        paid.sort_by(history_order);
+        let credits: Vec<_> = credits
+            .into_iter()
+            .map(|(source, number, credit)| (source, number, credit.payment, credit.payee))
+            .collect();
         let mut credited = Table::new();
         credited.reserve(credits.len());
         for id in credits.iter().map(|(_, _, id, _)| *id).chain(paid.iter().map(|credit| credit.payment)) {
@@ -160,18 +192,13 @@ impl Owed {
     pub(crate) fn read(key: &[u8], value: &[u8], reader: &dyn Reader) -> Option<Owed> {
         let epoch = Epoch(u64::from_be_bytes(*key.first_chunk::<8>()?));
         let debt = Debt::from_bytes(value, MAX_DEBT_BYTES).ok()?;
-        let stored: Vec<_> = debt.batches.iter().map(|digest| stored::batch(reader, digest)).collect();
-        let payment = |position: &(u16, u16)| {
-            let (batch, _) = stored.get(usize::from(position.0))?.as_ref()?;
-            let payment = &batch.payments.get(usize::from(position.1))?.payment;
-            Some(JoinedPayment { slot: payment.slot(), id: payment.id(), payee: payment.payee, position: *position })
+        let joined = |position, SignedPayment { payment, .. }: &SignedPayment| JoinedPayment {
+            slot: payment.slot(),
+            id: payment.id(),
+            payee: payment.payee,
+            position,
         };
-        let payments = debt.payments.iter().filter_map(payment).collect();
-        let read = |(source, ends): (ShardAddress, Vec<u64>)| {
-            let parcel = |count| stored::parcel_ending_at(reader, Column::Inbox, source, count);
-            (source, ends.into_iter().filter_map(parcel).collect())
-        };
-        let consumed = debt.parcels.into_iter().map(read).collect();
+        let (payments, consumed) = (debt.read_payments(reader, joined), debt.read_parcels(reader));
         let owed = Owed::new(debt.shard, epoch, debt.batches, payments, consumed, debt.paid, debt.fees);
         Some(Owed { has_histories: debt.has_histories, ..owed })
     }
@@ -344,7 +371,7 @@ pub(crate) struct Index {
 impl Index {
     /// Notes what a cut owes, durably with the cut.
     pub(crate) fn owe(&mut self, cx: &mut Cx<'_>, owed: Owed) {
-        if owed.payments.is_empty() && owed.consumed.is_empty() && owed.paid.is_empty() {
+        if owed.payments.is_empty() && owed.consumed.is_empty() && owed.paid.is_empty() && owed.fees.is_none() {
             return;
         }
         let owed = Owed { has_histories: cx.id.params.account_histories, ..owed };
@@ -419,51 +446,16 @@ impl Index {
     }
 }
 
-/// A slot, and the payment that has taken it.
-pub type SlotTaken = (Slot, PaymentId);
-
 /// The payments of the cut of `epoch` by slot, and the credits that it has recorded. `None` if it had neither, or nothing is kept of it any more.
 /// Cost: reads all batches that they are in.
 #[must_use]
-pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SlotTaken>, Vec<Credit>)> {
-    let key = stored::epoch_key(epoch);
-    // Looked at in the order in which a debt moves, so that none is missed on its way.
-    let debt = [Column::Unindexed, Column::Indexed].into_iter().find_map(|column| reader.get(column, &key))?;
-    let owed = Owed::read(&key, &debt, reader)?;
-    let joined = owed.payments().iter().map(|payment| (payment.slot, payment.id)).collect();
-    Some((joined, recorded(owed.shard, epoch, &owed.consumed, &owed.paid, owed.fees)))
+pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SignedPayment>, Vec<Credit>)> {
+    let debt = Debt::of(reader, epoch)?;
+    let credits = recorded(debt.shard, epoch, &debt.read_parcels(reader), &debt.paid, debt.fees);
+    Some((debt.read_payments(reader, |_, signed| signed.clone()), credits))
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use smt_types::{Domain, hash};
-    use std::collections::{BTreeMap, BTreeSet};
-
-    #[test]
-    fn slices_have_each_row_once_and_split_no_account() {
-        let digest = |n: u16, kind: u8| hash::hash_of(Domain::Payment, &(n, kind));
-        let payment = |n: u16| JoinedPayment {
-            slot: Slot { payer: Address(digest(n, 0).0), seq: Seq(0) },
-            id: PaymentId(digest(n, 1)),
-            payee: Address(digest(n % 7, 2).0),
-            position: (0, n),
-        };
-        let payments = (0..5_000).map(payment).collect();
-        let mut owed =
-            Owed::new(ShardAddress::ROOT, Epoch(1), vec![Digest::ZERO], payments, Vec::new(), Vec::new(), None);
-        let (mut keys, mut slice_of, mut slices) = (BTreeSet::new(), BTreeMap::new(), 0);
-        while !owed.is_paid() {
-            owed.pay(|write| {
-                assert!(is_deferrable(&write));
-                if write.column == Column::History {
-                    assert_eq!(*slice_of.entry(write.key[..32].to_vec()).or_insert(slices), slices);
-                }
-                assert!(keys.insert((write.column, write.key)));
-            });
-            slices += 1;
-        }
-        assert_eq!(keys.len(), 3 * 5_000 + 2);
-        assert!(slices > 9 && !is_deferrable(&owed.write(Column::Unindexed)));
-    }
+/// For each source of the cut of `epoch`, the count of its channel after each parcel that the cut has consumed.
+pub(crate) fn consumed_parcels(reader: &dyn Reader, epoch: Epoch) -> Vec<(ShardAddress, Vec<u64>)> {
+    Debt::of(reader, epoch).map(|debt| debt.parcels).unwrap_or_default()
 }

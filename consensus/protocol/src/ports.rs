@@ -3,6 +3,7 @@
 use crate::budget::{Budget, Share, Used};
 use crate::routes::Routes;
 use smt_types::clock::SierpinskiClock;
+use smt_types::codec::to_bytes;
 use smt_types::credit::{Channel, Credit, Parcel};
 use smt_types::gas::Shortage;
 use smt_types::header::LinkChanges;
@@ -121,6 +122,9 @@ pub enum Column {
     Object = 48,
     /// (object, position big endian) → (): the entries of the log in which an operation of that object has run.
     ObjectLog = 49,
+    /// The ledger: epoch big endian → the parts of the state after that cut, and the root and count of its transaction trie. The row of genesis
+    /// or of a fetched state has only the parts.
+    Parts = 50,
     /// The ledger: as `Account`. Each fetched state changes sides between the two.
     SecondAccount = 56,
     /// The ledger: as `Object`, on the side of `SecondAccount`.
@@ -129,6 +133,9 @@ pub enum Column {
     Meta = 64,
     /// State of other parts of that node.
     Node = 65,
+    /// (8 bytes of an id or of an address's hash, epoch big endian) → (): the archived epochs in which they occur. Empty key → the epochs that
+    /// have such rows.
+    Archived = 66,
 }
 }
 
@@ -228,6 +235,17 @@ pub fn recorded(
 ) -> Vec<Credit> {
     let credited = arrived(here, consumed).map(|(_, _, credit)| credit).filter(|credit| credit.is_recorded());
     credited.chain(paid).cloned().chain(fees.map(|(account, sum)| Credit::of_fees(account, epoch, sum))).collect()
+}
+
+/// The order in which account histories and archives list the credits of one cut.
+///
+/// The history commits only to the set of these credits. So their order has to follow from the credits themselves, or a reader of an archive
+/// could not verify it.
+#[must_use]
+pub fn history_order(one: &Credit, other: &Credit) -> std::cmp::Ordering {
+    let key = |credit: &Credit| (credit.payer, credit.seq, credit.payment);
+    // Only a faulty shard sends two credits with one id.
+    key(one).cmp(&key(other)).then_with(|| to_bytes(one).cmp(&to_bytes(other)))
 }
 
 /// A shard's state at a cut, as its header commits to it.

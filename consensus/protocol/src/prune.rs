@@ -48,8 +48,15 @@ const SLICE_BYTES: usize = 4 << 20;
 const ROWS_A_NUMBER: u64 = 8;
 
 /// What is filed by its epoch alone.
-const BY_EPOCH: [Column; 6] =
-    [Column::Report, Column::CutVote, Column::ViewChange, Column::Prepared, Column::Cut, Column::OwnHeader];
+const BY_EPOCH: [Column; 7] = [
+    Column::Report,
+    Column::CutVote,
+    Column::ViewChange,
+    Column::Prepared,
+    Column::Cut,
+    Column::OwnHeader,
+    Column::Parts,
+];
 
 /// What is old.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

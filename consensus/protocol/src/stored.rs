@@ -504,19 +504,20 @@ pub fn log_cut(reader: &dyn Reader, position: u64) -> Option<(Epoch, u64, u64, E
     (first <= position).then_some((epoch, number_of(&key)?, first, term))
 }
 
-/// The operations that have run in entries of the cut of `epoch`, in order, with their ordinals.
-#[must_use]
-pub fn operations(reader: &dyn Reader, epoch: Epoch) -> Vec<(OperationId, u64, Outcome)> {
-    let Some(end) = decision(reader, epoch).map(|decision| decision.value.log.end.position) else { return Vec::new() };
-    let Some((_, _, first, term)) = log_cut(reader, end).filter(|(found, ..)| *found == epoch) else {
-        return Vec::new();
-    };
-    let entries = (first..=end).filter_map(|position| entry(reader, position, term));
-    entries.flat_map(|entry| outcomes(reader, &entry)).collect()
+/// The new entries of the cut of `epoch`, in order. Each is read when it is needed.
+pub fn entries_of(reader: &dyn Reader, epoch: Epoch) -> impl Iterator<Item = Entry> {
+    entry_keys(reader, epoch).filter_map(|(position, term)| entry(reader, position, term))
+}
+
+/// The position and the term of each new entry of the cut of `epoch`.
+pub(crate) fn entry_keys(reader: &dyn Reader, epoch: Epoch) -> impl Iterator<Item = (u64, Epoch)> + use<> {
+    let cut = decision(reader, epoch).and_then(|decision| log_cut(reader, decision.value.log.end.position));
+    let own = cut.filter(|(found, ..)| *found == epoch);
+    own.into_iter().flat_map(|(_, last, first, term)| (first..=last).map(move |position| (position, term)))
 }
 
 /// The operations that have run in an entry, in order, with their ordinals.
-pub(crate) fn outcomes(reader: &dyn Reader, entry: &Entry) -> Vec<(OperationId, u64, Outcome)> {
+pub fn outcomes(reader: &dyn Reader, entry: &Entry) -> Vec<(OperationId, u64, Outcome)> {
     let ran = |(ordinal, item)| outcome_at(reader, ordinal, item).map(|(id, outcome)| (id, ordinal, outcome));
     entry.numbered().filter_map(ran).collect()
 }
@@ -593,7 +594,7 @@ pub(crate) fn put_pruned(epoch: Epoch) -> Write {
 }
 
 /// Epochs that this store lacks because a later state was fetched: each time the newest cut before, and that of the state.
-fn gaps(reader: &dyn Reader) -> impl Iterator<Item = (Epoch, Epoch)> {
+pub fn gaps(reader: &dyn Reader) -> impl Iterator<Item = (Epoch, Epoch)> {
     let gap = |(key, value): (Vec<u8>, Vec<u8>)| {
         let fetched = Epoch(u64::from_be_bytes(*key.last_chunk::<8>()?));
         Some((Epoch::from_bytes(&value, 8).ok()?, fetched))

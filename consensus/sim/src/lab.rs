@@ -1,7 +1,7 @@
 //! A network under manual control, for crafted schedules: nothing is delivered, and no time passes, unless the test says so.
 
 use crate::keys::{self, StandIn};
-use crate::machine::{Machine, PACE_US, ask_for_news};
+use crate::machine::{Machine, PACE_US, answer_follower, ask_for_news};
 use crate::random::Random;
 use crate::shape::{NETWORK, Owner, Shape, shape};
 use crate::store::Store;
@@ -10,7 +10,7 @@ use crate::world::START_US;
 use smt_consensus::config::Params;
 use smt_consensus::executor::Job;
 use smt_consensus::verify::Refused;
-use smt_consensus::{Done, Effect, Effects, Event, Input, Replica, Stage, Unordered, follow};
+use smt_consensus::{Done, Effect, Effects, Event, Input, Replica, Stage, Unordered};
 use smt_ledger::ShardLedger;
 use smt_types::message::{Message, NodeId};
 use smt_types::{
@@ -378,7 +378,7 @@ impl Lab {
         let sender = self.places[from].id;
         let at = &self.places[to];
         if let (Message::Ask(ask), true) = (&message, self.places[from].follows()) {
-            let answers = follow::answer(&at.store, at.id.shard, self.now.saturating_add_signed(at.ahead_us), ask);
+            let answers = answer_follower(&at.store, at.id.shard, self.now.saturating_add_signed(at.ahead_us), ask);
             return self.mail.extend(answers.into_iter().map(|message| Mail { from: to, to: from, message }));
         }
         match at.machine.gate.message(sender, message) {

@@ -5,10 +5,10 @@ use crate::shape::Shape;
 use crate::store::Store;
 use smt_consensus::config::{Config, Params};
 use smt_consensus::verify::Gate;
-use smt_consensus::{Event, Replica, Roster, stored};
+use smt_consensus::{Event, Reader, Replica, Roster, follow, stored};
 use smt_ledger::{LedgerError, ShardLedger};
 use smt_types::message::{Ask, Message, NodeId};
-use smt_types::{Committee, Epoch, Reconfiguration, SeatChange};
+use smt_types::{Committee, Epoch, Reconfiguration, SeatChange, ShardAddress};
 use std::sync::Arc;
 
 /// Time between two questions of a follower for news: half an epoch.
@@ -90,6 +90,15 @@ impl Machine {
     #[must_use]
     pub fn ask_for_hand_overs(&self) -> Message {
         Message::Ask(self.gate.roster().ask())
+    }
+}
+
+/// A replica's answer to a follower. A node sends a whole cut in its stream of cuts, and the simulator sends it when the core asks for it.
+#[must_use]
+pub fn answer_follower(store: &dyn Reader, here: ShardAddress, now_us: u64, ask: &Ask) -> Vec<Message> {
+    match ask {
+        Ask::Cut(epoch) => follow::cut(store, here, *epoch, 0).into_iter().flatten().collect(),
+        _ => follow::answer(store, here, now_us, ask),
     }
 }
 

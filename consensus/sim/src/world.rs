@@ -469,6 +469,16 @@ impl World {
         &self.faults
     }
 
+    /// The store of each honest replica that is running.
+    pub fn stores(&self) -> impl Iterator<Item = (NodeId, &Store)> {
+        let is_honest = |node: &&Node| node.liar.is_none() && node.improviser.is_none();
+        self.nodes
+            .iter()
+            .filter(is_honest)
+            .filter(|node| !node.is_gone && node.replica.is_some())
+            .map(|node| (node.id, &node.store))
+    }
+
     /// The last lines of the event log, if it is kept.
     #[must_use]
     pub fn log(&self) -> Vec<String> {

@@ -11,7 +11,7 @@ pub use parcel::{Channel, Descent, MAX_PARCEL_CREDITS, Parcel, Stretch};
 use crate::codec::Bounded;
 use crate::gas::{DECLARED_GAS, FEE_GAS, MESSAGE_GAS};
 use crate::payment::{MAX_CALL_BYTES, MAX_SENT_BYTES, Memo, is_memo_for, read_call};
-use crate::{Address, Amount, Epoch, PaymentId, Seq};
+use crate::{Address, Amount, Epoch, Payment, PaymentId, Seq};
 use borsh::{BorshDeserialize, BorshSerialize};
 
 /// Longest credit, in bytes.
@@ -68,11 +68,25 @@ pub struct Credit {
 }
 
 impl Credit {
+    /// A signed payment as the credit that its payee gets. Cost: two hashes.
+    #[must_use]
+    pub fn of_payment(payment: &Payment) -> Credit {
+        let Payment { seq, payee, amount, .. } = *payment;
+        let content = Content::Memo(payment.memo.clone());
+        Credit { payer: payment.payer.address(), seq, payment: payment.id(), payee, amount, content }
+    }
+
     /// The fees of a cut, as a credit from the fee account to itself. Its id is that of no object's message, because the account is a key's.
     #[must_use]
     pub fn of_fees(account: Address, epoch: Epoch, amount: Amount) -> Credit {
         let (seq, content) = (Seq(epoch.0), Content::default());
         Credit { payer: account, seq, payment: PaymentId::of_message(&account, seq), payee: account, amount, content }
+    }
+
+    /// Whether it holds the fees of a cut of `shard`. No other credit in the history of a shard is paid by one of its keys.
+    #[must_use]
+    pub fn is_fees_of(&self, shard: crate::ShardAddress) -> bool {
+        shard.contains(&self.payer) && !self.payer.is_object()
     }
 
     /// Its memo; `None` for a reply.

@@ -47,7 +47,7 @@ pub struct Receipt {
     pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
 }
 
-/// What a valid receipt shows. Comes only from [`Receipt::verify`].
+/// What a valid receipt shows. Comes only from [`Receipt::verify`], or from the history receipt of an archived payment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct FinalPayment {
@@ -57,6 +57,11 @@ pub struct FinalPayment {
 }
 
 impl FinalPayment {
+    /// A payment that a verified history receipt proves. `since` is the first epoch of the committee that has signed the receipt's header.
+    pub(crate) fn archived(payment: SignedPayment, epoch: Epoch, since: Epoch) -> FinalPayment {
+        FinalPayment { payment, epoch, served: (since, None) }
+    }
+
     /// The payment.
     #[must_use]
     pub fn payment(&self) -> &SignedPayment {

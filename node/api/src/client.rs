@@ -122,19 +122,23 @@ impl fmt::Debug for Client {
     }
 }
 
+/// The settings for HTTPS: certificates are verified by the system's roots.
+#[must_use]
+pub fn tls() -> TlsConfig {
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).unversioned_rustls_crypto_provider(provider).build()
+}
+
 impl Client {
     /// A client for `url`, `http://host:port` or `https://host`. Connects at the first call.
     #[must_use]
     pub fn new(url: impl Into<String>) -> Client {
-        let tls = TlsConfig::builder()
-            .root_certs(RootCerts::PlatformVerifier)
-            .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()));
         // Ignore proxies in the environment: they would see calls to loopback.
         let config = ureq::Agent::config_builder()
             .http_status_as_error(false)
             .proxy(None)
             .max_redirects(0)
-            .tls_config(tls.build())
+            .tls_config(tls())
             .timeout_connect(Some(CONNECT_TIMEOUT))
             .build();
         // Users of the client libraries know an endpoint by its WebSocket's URL.

@@ -214,10 +214,11 @@ macro_rules! for_each_method {
                     schema::ById => schema::Timing,
                     Read, Anyone, 5, None, &[UnknownTransaction, Pruned, ShardUnavailable],
                     "When a payment was made, and its time to `final` as its gateway has measured it.";
-                "smt_getReceipt", GetReceipt, get_receipt, Live(id), Followers, Past,
+                "smt_getReceipt", GetReceipt, get_receipt, Custom, Followers, Past,
                     schema::ById => schema::ReceiptReply,
                     Read, Anyone, 2, None, &[UnknownTransaction, Pruned, NotYet, SlotVoid, ShardUnavailable],
-                    "The receipt of a final payment. It can be verified offline with the committee in the genesis.";
+                    "The receipt of a final payment. It can be verified offline with the committee in the genesis. For a payment that only an \
+             archive has, it is a [history receipt](formats.md#history-receipt).";
                 "smt_getPayerReceipts", GetPayerReceipts, get_payer_receipts, Custom, Followers, Past,
                     schema::PayerReceiptsQuery => schema::PayerReceipts,
                     Read, Anyone, 50, None, &[BadAddress, WrongPrefix, Pruned, NotYet, NotAvailable, ShardUnavailable],
@@ -316,6 +317,11 @@ macro_rules! for_each_method {
                     Read, Anyone, 20, None, &[BadAddress, WrongPrefix, Pruned, NotYet, ShardUnavailable],
                     "The [history receipt](formats.md#history-receipt) of an object's payment, of a reply, of a credit from another shard, of a \
              cut's fees, or of an operation's outcome and events. It can be verified offline. A closed network gives none for operations.";
+                "smt_getEpochs", GetEpochs, get_epochs, Custom, Followers, Past,
+                    schema::EpochsQuery => schema::EpochRows,
+                    Read, Redacted, 20, None, &[UnknownShard, Pruned, AccessDenied, ShardUnavailable],
+                    "Everything that a shard has decided from an epoch on, without gaps: payments, credits, operations and events. It waits if \
+             there is nothing new, so an [indexer](../operate/archive.md#feed-an-indexer) calls it in a loop. A closed network refuses it.";
                 "smt_getLink", GetLink, get_link, Custom, Followers, Past,
                     schema::LinkQuery => schema::Link,
                     Read, Anyone, 20, None, &[UnknownShard, NotYet, Pruned, ShardUnavailable],

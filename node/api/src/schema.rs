@@ -8,6 +8,7 @@ mod activity;
 mod admin;
 mod bulk;
 mod development;
+mod epochs;
 mod gas;
 mod global;
 mod kind;
@@ -26,6 +27,7 @@ pub use activity::{
 pub use admin::{LogFilter, LogFilterSet};
 pub use bulk::{ByIds, Counters, IDS_PER_CALL_MAX, RefusedCount, StagesEvent, StagesText, Transactions};
 pub use development::{DevelopmentAccount, DevelopmentAccounts};
+pub use epochs::{EpochRows, EpochsQuery, EventRow, OperationRow, PaymentKind, PaymentRow, VoidRow};
 pub use gas::{GasInfo, Payer, SimulateQuery, Simulation};
 pub use global::{
     GlobalProof, HandOvers, HandOversQuery, Link, LinkQuery, PaymentProof, ProofStatus, StatePartsQuery,
@@ -468,7 +470,7 @@ pub struct HistoryEntry {
 /// Reply of `smt_getAccountHistory`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct History {
-    /// Newest first; with `after`, oldest first.
+    /// Newest first; with `after`, oldest first. Within an epoch, the order is the same on all nodes, but is not that of time.
     pub entries: Vec<HistoryEntry>,
     /// Cursor of the next page with older payments; absent at the end. With `after` it is always present, and is the `after` of the
     /// next request.

@@ -2,13 +2,14 @@
 
 use crate::targets::files::with_file;
 use crate::targets::wire::{SEED, dev};
+use smt_archive::Span;
 use smt_consensus::{Ledger as _, Write, links, stored};
 use smt_genesis::address_book::Place;
 use smt_genesis::keys::{ReplicaSecrets, ReplicaSeeds};
 use smt_genesis::operator::Operator;
 use smt_genesis::{AddressBook, KeyFile};
 use smt_hierarchy as hierarchy;
-use smt_ledger::history::{StoredHistory, Transactions};
+use smt_ledger::history::{Body, StoredHistory};
 use smt_ledger::light;
 use smt_ledger::objects::built_in;
 use smt_ledger::snapshot::{Head, Outbox, StateChunk, Tree};
@@ -140,7 +141,7 @@ fn paths(lab: &Lab, paid: &SignedPayment) -> Vec<Vec<u8>> {
         light::account(&place, &slot.payer, &accounts.account_proof(&slot.payer), &accounts.sums(&slot.payer));
     let (_, _, kept) = replica.joined(store, &paid.payment.id()).unwrap();
     let history = StoredHistory::new(store, epoch);
-    let shown = Transactions::stored(kept, store).unwrap().prove(&slot, &history).unwrap();
+    let shown = Body::stored(kept, store).unwrap().transactions(kept).unwrap().prove(&slot, &history).unwrap();
     let payment = light::payment(&place, &ledger.parts_at(epoch).unwrap(), paid, &shown);
     let (object, key) = (built_in(shard), COUNT.as_bytes());
     let value = light::object(&place, &object, key, &ledger.object_proof(epoch, &object, key).unwrap());
@@ -186,6 +187,7 @@ pub fn of(target: &str) -> Vec<Vec<u8>> {
         "identity" => vec![format!("# A key.\nversion = 1\nidentity = \"{}\"\n", "07".repeat(32)).into_bytes()],
         "settings" => vec![SETTINGS.as_bytes().to_vec()],
         "snapshot" => vec![written("new.snapshot", snapshot)],
+        "segment" | "segment-content" | "checkpoint" | "statement" => vec![crate::targets::archive::seed(target)],
         "wallet-key" => vec![written("wallet.key", wallet_key)],
         "wallet-payment" => vec![written("wallet.payment", wallet_payment)],
         "addresses" => vec![written("addresses", |file| records().save(file.parent().unwrap()).unwrap())],
@@ -287,6 +289,8 @@ fn asks() -> Vec<sync::Ask> {
         sync::Ask::Outboxes,
         sync::Ask::Follow(message::Ask::Cut(epoch)),
         sync::Ask::Parcels(shard, 3, 200),
+        sync::Ask::Cuts((epoch, 2)),
+        sync::Ask::Segment(Span { first: 3, last: 9 }, Some(70)),
     ]
 }
 
@@ -302,6 +306,8 @@ fn answers() -> Vec<sync::Answer> {
         sync::Answer::Chunk(objects.clone()),
         sync::Answer::Outboxes(smt_types::Bounded::truncated(vec![*outbox])),
         sync::Answer::Parcels(parcels),
+        smt_replica::stream::answer(&state().store, state().node.shard, Epoch(2), (Epoch(2), 0)),
+        sync::Answer::Segment(vec![7; 20], Some((Span { first: 3, last: 9 }, 70))),
     ]
 }
 

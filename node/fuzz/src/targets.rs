@@ -1,5 +1,6 @@
 //! The table of targets.
 
+pub(crate) mod archive;
 pub(crate) mod files;
 pub(crate) mod proofs;
 pub(crate) mod wire;
@@ -78,6 +79,11 @@ targets! {
     "snapshot" files::snapshot, 64 * KIB, 4 * MIB, 3_000: "a snapshot file, to be imported";
     "wallet-key" files::wallet_key, 4 * KIB, MIB, 2_000: "an encrypted key of a wallet";
     "wallet-payment" files::wallet_payment, KIB, MIB, 2_000: "a payment in a wallet's journal";
+    // Archives, which may come from any web server.
+    "segment" archive::segment, 32 * KIB, 16 * MIB, 3_000: "a segment file, opened and verified";
+    "segment-content" archive::content, 32 * KIB, 4 * MIB, 10_000: "its head and bodies before compression, and the rows made of them";
+    "checkpoint" archive::checkpoint, 8 * KIB, 16 * MIB, 5_000: "a file with the accounts at one epoch";
+    "statement" archive::statement, 64 * KIB, 4 * MIB, 3_000: "the statement of an account before compression";
     // What a store holds.
     "addresses" files::addresses, 16 * KIB, MIB, 2_000: "the address records kept from the last run";
     "store-log" files::store_log, 128 * KIB, MIB, 20_000: "the write-ahead log, read before the database opens";

@@ -410,6 +410,7 @@ impl Core {
         let mut outgoing: BTreeMap<NodeId, Vec<Bytes>> = BTreeMap::new();
         for effect in effects {
             match (effect, &self.queries) {
+                (Effect::Send(_, Message::Ask(ask)), _) if self.is_left_to_stream(ask) => {}
                 // If the queue is full, the core will ask again.
                 (Effect::Send(to, Message::Ask(ask)), Some(queries)) => drop(queries.try_send((*to, ask.clone()))),
                 (Effect::Send(to, message), None) => outgoing.entry(*to).or_default().push(message.to_bytes().into()),
@@ -435,6 +436,16 @@ impl Core {
             if let Err(refused) = self.swarm.send_all(peer, bodies) {
                 debug!(node = %me, %to, %refused, "message not sent");
             }
+        }
+    }
+
+    /// Whether the stream of cuts makes a request superfluous. If the stream fails after all, the core repeats the request.
+    fn is_left_to_stream(&self, ask: &message::Ask) -> bool {
+        use message::Ask::{Batch, Chain, Cut, Log};
+        match ask {
+            Cut(_) if self.queries.is_some() => true,
+            Cut(_) | Batch(_) | Log(..) | Chain { .. } => self.gauges.is_streaming(self.clock.now()),
+            _ => false,
         }
     }
 

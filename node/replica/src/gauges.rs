@@ -27,6 +27,8 @@ pub struct Gauges {
     held_bytes: AtomicU64,
     /// The oldest cut that nodes may have fetched here and are catching up from; 0 if there is none.
     needed_from: AtomicU64,
+    /// Until this time, the stream of cuts is delivering what the core would request. The stream's task writes it.
+    quiet_until_us: AtomicU64,
     /// Number of payments that have reached each of [`STAGES_FOLLOWED`] since the start.
     stages: [AtomicU64; STAGES_FOLLOWED.len()],
 }
@@ -82,6 +84,7 @@ impl Gauges {
             gas: AtomicU64::default(),
             held_bytes: AtomicU64::default(),
             needed_from: AtomicU64::default(),
+            quiet_until_us: AtomicU64::default(),
             stages: Default::default(),
         }
     }
@@ -112,6 +115,16 @@ impl Gauges {
     pub(crate) fn serves(&self, held_bytes: usize, needed_from: Option<Epoch>) {
         self.held_bytes.store(u64::try_from(held_bytes).unwrap_or(u64::MAX), Ordering::Relaxed);
         self.needed_from.store(needed_from.map_or(0, |epoch| epoch.0), Ordering::Relaxed);
+    }
+
+    /// Called by the stream of cuts whenever it delivers, and with 0 when it stops.
+    pub(crate) fn quiet_until(&self, time_us: u64) {
+        self.quiet_until_us.store(time_us, Ordering::Relaxed);
+    }
+
+    /// Whether the stream of cuts is delivering.
+    pub(crate) fn is_streaming(&self, now_us: u64) -> bool {
+        now_us < self.quiet_until_us.load(Ordering::Relaxed)
     }
 
     /// Counts payments that have reached a stage.

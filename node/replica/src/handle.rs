@@ -6,6 +6,7 @@ use crate::folded::{Folded, Received};
 use crate::gauges::{Gauges, Pulse};
 use crate::job::{Job, Question, Taken, Unavailable};
 use crate::operations::{Outcome, Unchecked};
+use crate::past::Past;
 use crate::payments::Payments;
 use crate::peers::{Contact, Visits};
 use crate::watches::Progress;
@@ -88,6 +89,10 @@ pub struct ReplicaHandle {
     pub visits: Arc<Visits>,
     /// Whether it indexes the payments of each account.
     pub has_histories: bool,
+    /// The epochs that it has, in its store and in its archive.
+    pub past: Past,
+    /// Whether its operator has named an archive, which then has to be up to date.
+    pub(crate) seals_promptly: bool,
 }
 
 impl ReplicaHandle {
@@ -111,6 +116,11 @@ impl ReplicaHandle {
     /// How long to wait for other replicas, at the distance of its committee.
     pub fn timeout(&self, wait: Wait) -> Duration {
         Duration::from_micros(self.status.lock().unwrap_or_else(PoisonError::into_inner).round_trip.wait_us(wait))
+    }
+
+    /// Whether the core's thread still runs. Long work on other threads asks this, so that it does not delay a stop.
+    pub fn is_running(&self) -> bool {
+        self.ended.has_changed().is_ok()
     }
 
     /// Its gauges. They can be read even if the thread is stuck.

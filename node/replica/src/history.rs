@@ -1,9 +1,10 @@
-//! Reads account histories. Rows refer to a payment, which is stored in its batch or outbox.
+//! Reads account histories. A row of the store refers to a payment in its batch or parcel, and an archived cut has the payments themselves.
 
+use smt_archive::body::Decided;
 use smt_consensus::Reader;
 use smt_consensus::stored::{self, HistoryRow};
 use smt_types::credit::{Credit, MAX_CREDIT_BYTES};
-use smt_types::{Address, Amount, Batch, Canonical, Digest, Epoch, PaymentId, Seq};
+use smt_types::{Address, Amount, Batch, Canonical, Digest, Epoch, PaymentId, Seq, SignedPayment};
 use std::collections::BTreeMap;
 
 /// A payment in an account's history, or the fees that it has collected in a cut.
@@ -56,19 +57,7 @@ impl<'a> HistoryReader<'a> {
                 let read = || stored::batch(reader, &digest).map(|(batch, _)| batch);
                 let batch = self.batches.entry(digest).or_insert_with(read).as_ref()?;
                 let payment = &batch.payments.get(usize::from(index))?.payment;
-                let counterparty = if out { payment.payee } else { payment.payer.address() };
-                Some(HistoryEntry {
-                    out,
-                    id: payment.id(),
-                    counterparty,
-                    amount: payment.amount,
-                    seq: payment.seq,
-                    epoch,
-                    memo: payment.memo.to_vec(),
-                    returned: false,
-                    refusal: None,
-                    collected: false,
-                })
+                Some(of_credit(&Credit::of_payment(payment), out, epoch))
             }
             HistoryRow::Credit(source, number) => {
                 Some(of_credit(&stored::credit(self.reader, source, number)?, out, epoch))
@@ -80,6 +69,41 @@ impl<'a> HistoryReader<'a> {
             }),
         }
     }
+}
+
+/// The entries of an account in an archived cut, ascending by key. Keys and entries are the same as a store has for that cut, so a client's
+/// cursor stays valid when the cut moves to the archive.
+pub fn archived(Decided { cut, body, .. }: &Decided, account: &Address) -> Vec<(Vec<u8>, HistoryEntry)> {
+    let (shard, epoch, mut entries) = (cut.header.shard, cut.header.epoch, Vec::new());
+    let mut received = 0u64..;
+    let mut list = |credit: &Credit, paid: u64, received: u64| {
+        if credit.has_money() && credit.payer == *account {
+            entries.push((stored::paid_key(account, epoch, Seq(paid)), of_credit(credit, true, epoch)));
+        }
+        if credit.has_money() && credit.payee == *account {
+            entries.push((stored::received_key(account, epoch, received), of_credit(credit, false, epoch)));
+        }
+    };
+    for (SignedPayment { payment, .. }, number) in body.payments.iter().zip(&mut received) {
+        if payment.payee == *account || payment.payer.address() == *account {
+            list(&Credit::of_payment(payment), payment.seq.0, number);
+        }
+    }
+    let (own, arrived): (Vec<&Credit>, Vec<&Credit>) =
+        body.credits.iter().partition(|credit| shard.contains(&credit.payer));
+    let (fees, sent): (Vec<&Credit>, Vec<&Credit>) = own.into_iter().partition(|credit| credit.is_fees_of(shard));
+    for (credit, number) in arrived.into_iter().filter(|credit| credit.has_money()).zip(&mut received) {
+        list(credit, 0, number);
+    }
+    for ((credit, paid), number) in sent.into_iter().zip(0..).zip(received) {
+        list(credit, paid, number);
+    }
+    for credit in fees.into_iter().filter(|credit| credit.payee == *account) {
+        let entry = HistoryEntry { collected: true, ..of_credit(credit, false, epoch) };
+        entries.push((stored::received_key(account, epoch, u64::MAX), entry));
+    }
+    entries.sort_by(|(one, _), (other, _)| one.cmp(other));
+    entries
 }
 
 fn of_credit(credit: &Credit, out: bool, epoch: Epoch) -> HistoryEntry {

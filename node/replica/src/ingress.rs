@@ -160,6 +160,20 @@ pub(crate) async fn take(handle: &ReplicaHandle, from: NodeId, message: Message)
 
 /// Verifies messages and passes the valid ones to the core as one job. Returns what became of each; `None` if the core has ended.
 pub(crate) async fn take_all(handle: &ReplicaHandle, messages: Vec<(NodeId, Message)>) -> Option<Vec<Taken>> {
+    let (taken, valid) = check_all(handle, messages).await?;
+    if !valid.is_empty() {
+        // Waiting here stops reading from the swarm, which slows down the senders.
+        let permits = handle.messages.clone().acquire_many_owned(u32::try_from(valid.len()).ok()?).await.ok()?;
+        handle.hand_on(Job::Messages(valid, Some(permits))).await.ok()?;
+    }
+    Some(taken)
+}
+
+/// Verifies messages. Returns the verdict on each, and the valid ones, which the caller has to pass to the core.
+pub(crate) async fn check_all(
+    handle: &ReplicaHandle,
+    messages: Vec<(NodeId, Message)>,
+) -> Option<(Vec<Taken>, Vec<(NodeId, VerifiedMessage)>)> {
     let named: Vec<_> = messages.iter().map(|(from, message)| (*from, message.kind())).collect();
     let (mut taken, mut valid) = (Vec::new(), Vec::new());
     for ((from, kind), checked) in named.into_iter().zip(verify(handle, messages).await?) {
@@ -188,12 +202,7 @@ pub(crate) async fn take_all(handle: &ReplicaHandle, messages: Vec<(NodeId, Mess
             }
         });
     }
-    if !valid.is_empty() {
-        // Waiting here stops reading from the swarm, which slows down the senders.
-        let permits = handle.messages.clone().acquire_many_owned(u32::try_from(valid.len()).ok()?).await.ok()?;
-        handle.hand_on(Job::Messages(valid, Some(permits))).await.ok()?;
-    }
-    Some(taken)
+    Some((taken, valid))
 }
 
 /// Number of clients' signatures in a message.

@@ -19,7 +19,9 @@
 //! | [`hand_overs`] | learns the committees that have followed those of genesis |
 //! | [`seat`] | handles the node operator's approvals, and nodes that wait for a seat |
 //! | [`sync`], `fetch` | serve a shard's state, and fetch it when the replica is too far behind |
-//! | `follower` | polls replicas for new cuts, because followers receive no broadcasts |
+//! | [`stream`] | fetches decided cuts for a follower, and for a replica that is behind |
+//! | `follower` | sends the other requests of a follower's core |
+//! | [`past`], [`archiver`] | read old epochs from the store and the archive, and keep the archive complete |
 //! | [`disk_space`] | pauses the replica before its disk is full |
 //! | [`recent`] | the newest payments and operations, their rates, and times to `final` |
 //! | [`gauges`] | the thread's measurements, for health checks and `/metrics` |
@@ -28,6 +30,7 @@
 //! `overloaded`. The swarm limits the outgoing messages for each peer.
 #![cfg_attr(test, allow(clippy::arithmetic_side_effects, clippy::cast_possible_truncation, reason = "tests"))]
 
+pub mod archiver;
 mod batcher;
 pub mod core;
 pub mod disk_space;
@@ -46,6 +49,7 @@ mod indexer;
 pub mod ingress;
 pub mod job;
 pub mod operations;
+pub mod past;
 pub mod payments;
 pub mod peers;
 mod programs;
@@ -53,6 +57,7 @@ pub mod recent;
 pub mod seat;
 mod signature_cache;
 pub mod start;
+pub mod stream;
 pub mod sync;
 pub mod watches;
 

@@ -58,9 +58,9 @@ pub enum Contact {
 }
 
 /// The newest wire version that this program speaks. A connection uses the newest version that both nodes speak.
-pub const PROTOCOL_VERSION: u16 = 13;
+pub const PROTOCOL_VERSION: u16 = 14;
 /// The oldest one. It must include the previous release, so that replicas can be upgraded one after another.
-pub const PROTOCOL_VERSION_MIN: u16 = 13;
+pub const PROTOCOL_VERSION_MIN: u16 = 14;
 
 /// What nodes of a network exchange first, to detect other networks.
 #[must_use]

@@ -1,5 +1,6 @@
 //! Opens a store and starts a replica from it.
 
+use crate::archiver::{self, ArchiveSettings};
 use crate::batcher::Batcher;
 use crate::core::Core;
 use crate::disk_space::DiskSpace;
@@ -15,11 +16,14 @@ use crate::indexer::Indexer;
 use crate::ingress::{self, Answerer};
 use crate::job::Job;
 use crate::operations::{self, Waiting};
+use crate::past::Past;
 use crate::payments::{Payments, Replies};
 use crate::peers::{self, Authenticator, Guests, NetworkView, PeerBook, Visits};
 use crate::programs::Programs;
 use crate::signature_cache::SignatureCache;
+use crate::stream::Stream;
 use crate::sync::StateServer;
+use smt_archive::{ArchiveError, Folder, Trust};
 use smt_base::clock::Clock;
 use smt_consensus::replica::Voting;
 use smt_consensus::verify::Gate;
@@ -37,7 +41,6 @@ use std::path::PathBuf;
 use std::sync::mpsc::sync_channel;
 use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
-use std::time::Duration;
 use tokio::sync::mpsc;
 
 /// Maximum number of waiting inputs for the core.
@@ -87,6 +90,9 @@ pub enum StartError {
         #[source]
         source: smt_ledger::LedgerError,
     },
+    /// The archive cannot be read or written.
+    #[error("cannot open the archive")]
+    Archive(#[from] ArchiveError),
     /// The genesis has no such replica.
     #[error("the genesis has no replica {0}")]
     NoSuchReplica(NodeId),
@@ -148,6 +154,8 @@ pub struct StartReplica {
     pub disk_reserve_mib: u32,
     /// The newest wire version to speak.
     pub wire_version_max: u16,
+    /// Its archive, if it has one.
+    pub archive: Option<ArchiveSettings>,
 }
 
 /// An opened store and the core built from it; nothing is sent yet.
@@ -155,6 +163,7 @@ pub struct Opened {
     from: StartReplica,
     store: Arc<Store>,
     replica: Replica<ShardLedger>,
+    past: Past,
 }
 
 impl Opened {
@@ -252,7 +261,19 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     let replica = Replica::recover(config, Box::new(from.secrets.clone()), ledger, &disk, from.clock.now())
         .ok_or(StartError::NoSuchReplica(node))?;
     readable(&disk)?;
-    Ok(Opened { from, store, replica })
+    let past = open_past(&from, store.clone())?;
+    Ok(Opened { from, store, replica, past })
+}
+
+fn open_past(from: &StartReplica, store: Arc<Store>) -> Result<Past, StartError> {
+    let trust = Arc::new(Trust::new(&from.network, from.node.shard).ok_or(StartError::NoSuchReplica(from.node))?);
+    let Some(ArchiveSettings { dir, is_prompt, .. }) = &from.archive else { return Ok(Past::new(store, trust, None)) };
+    let folder = Folder::open(dir, from.genesis.clone(), trust.clone())?;
+    if *is_prompt {
+        // An operator should learn at once that the directory cannot be written.
+        folder.publish()?;
+    }
+    Ok(Past::new(store, trust, Some(Arc::new(folder))))
 }
 
 fn check_root(from: &StartReplica, ledger: &ShardLedger, disk: &Disk) -> Result<(), StartError> {
@@ -273,7 +294,7 @@ pub struct Started {
     pub handle: Arc<ReplicaHandle>,
     /// Its thread.
     pub thread: JoinHandle<()>,
-    /// Background tasks: folding cuts, fetching states.
+    /// Background tasks: folding cuts, fetching cuts and states, keeping the archive.
     pub tasks: Vec<tokio::task::JoinHandle<()>>,
 }
 
@@ -286,7 +307,7 @@ pub async fn start(
     view: Arc<NetworkView>,
     answer: impl FnOnce(&Arc<ReplicaHandle>) -> Answerer,
 ) -> Result<Started, StartError> {
-    let Opened { from, store, replica } = opened;
+    let Opened { from, store, replica, past } = opened;
     let (node, committee) = (replica.me(), replica.committee().clone());
     let keypair =
         keypair_from_seed(&mut from.secrets.identity_seed()).map_err(|source| StartError::Swarm { node, source })?;
@@ -369,6 +390,8 @@ pub async fn start(
         visits: Visits::new(node, swarm.clone(), view),
         folded: Folded::new(round_us(from.params.epoch_us)),
         has_histories: from.params.account_histories,
+        past,
+        seals_promptly: from.archive.as_ref().is_some_and(|archive| archive.is_prompt),
     });
     let (queries, asks) = mpsc::channel(follower::WAITING_MAX);
     // Weak, because the core ends when its last handle is gone.
@@ -423,8 +446,14 @@ pub async fn start(
     let answerer = answer(&handle);
     tokio::spawn(ingress::run(handle.clone(), swarm_events, from.peer_book.clone(), guests, from.clock, answerer));
     if is_follower {
-        let pace = Duration::from_micros(from.params.epoch_us / 2).max(Duration::from_millis(50));
-        tokio::spawn(Follower { handle: handle.clone(), peer_book: from.peer_book.clone(), asks, pace }.run());
+        tokio::spawn(Follower { handle: handle.clone(), peer_book: from.peer_book.clone(), asks }.run());
+    }
+    let (clock, epoch_us) = (from.clock, from.params.epoch_us);
+    tasks.push(tokio::spawn(
+        Stream { handle: handle.clone(), peer_book: from.peer_book.clone(), clock, epoch_us }.run(),
+    ));
+    if let Some(archive) = from.archive {
+        tasks.extend(archiver::spawn(&handle, &from.peer_book, archive, from.disk_reserve_mib));
     }
     if !is_follower {
         let (clock, params) = (from.clock, folding::Params::new(from.params.epoch_us));

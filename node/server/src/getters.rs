@@ -34,6 +34,10 @@ pub(crate) enum Turn {
     Replays,
     /// A history receipt may read a whole epoch.
     Receipts,
+    /// A query of the archive reads and verifies whole epochs.
+    Archive,
+    /// Indexers read epoch after epoch, and must not delay the other queries of the archive.
+    Epochs,
     /// The simulations and guests' trials of a client, or of all clients of a node that forwards them.
     Trials(Party),
 }

@@ -20,11 +20,11 @@ use smt_api::config::RpcConfig;
 use smt_consensus::Params;
 use smt_consensus::prune::Retention;
 use smt_genesis::keys::ReplicaSecrets;
-use smt_replica::ReplicaHandle;
 use smt_replica::ingress::Answerer;
 use smt_replica::peers::NetworkView;
 use smt_replica::seat::Approvals;
 use smt_replica::start::{self, Opened, StartError, Started};
+use smt_replica::{ReplicaHandle, archiver};
 use smt_store::Store;
 use smt_types::message::NodeId;
 use std::net::SocketAddr;
@@ -175,6 +175,7 @@ impl Member {
             tracing::error!(node = %handle.node(), "the replica's thread panicked");
         }
         handle.swarm().shutdown().await;
+        tokio::task::block_in_place(|| archiver::seal_the_rest(&handle));
         let (node, store) = (handle.node(), handle.store().clone());
         drop((handle, router));
         close(node, store).await;

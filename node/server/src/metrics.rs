@@ -110,6 +110,8 @@ pub struct Sample {
     pub cache_bytes: Option<(u64, u64)>,
     /// First epoch with all its payments.
     pub first_epoch: u64,
+    /// The last epoch in the archive, and the number of epochs that the node lacks. `None` without an archive.
+    pub archive: Option<(u64, u64)>,
     /// Free disk space for the store.
     pub disk_free_bytes: Option<u64>,
     /// The network's counters.
@@ -298,6 +300,9 @@ metrics! {
         |s| by(s.cache_bytes.into_iter().flat_map(|(used, most)| [("used", float(used)), ("most", float(most))]));
     Gauge "smt_first_epoch": "First epoch with all its payments; 0 if this node has all payments ever made",
         |s| count(s.first_epoch);
+    Gauge "smt_archive_last_epoch": "Last epoch that is sealed in the node's archive", |s| known(s.archive.map(|(last, _)| float(last)));
+    Gauge "smt_archive_missing_epochs": "Epochs that neither the archive nor the store has. The node is trying to fetch them",
+        |s| known(s.archive.map(|(_, missing)| float(missing)));
     Gauge "smt_disk_free_bytes": "Free disk space for the state directory", |s| known(s.disk_free_bytes.map(float));
     Gauge "smt_peer_connected" by "replica": "1 for each connected replica, 0 for known replicas that are not connected",
         |s| peers(s, |peer| Some(flag(peer.connected)));

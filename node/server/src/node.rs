@@ -5,6 +5,7 @@
 
 use crate::context;
 use crate::freshness::Behind;
+use crate::getters::{self, Turn};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::methods::{MethodDef, Needs};
 use smt_api::wire::{AddressText, ShardWord};
@@ -13,12 +14,14 @@ use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
 use smt_replica::ReplicaHandle;
 use smt_replica::job::Unavailable;
+use smt_replica::past::Past;
 use smt_replica::peers::NetworkView;
 use smt_store::disk::{Committed, Disk};
 use smt_types::header::CertifiedHeader;
 use smt_types::hierarchy::is_ahead;
 use smt_types::message::NodeId;
-use smt_types::{Address, Bounded, Epoch, PaymentId, ReplicaIndex, ShardAddress};
+use smt_types::proof::{HistoryReceipt, Record};
+use smt_types::{Address, Bounded, Digest, Epoch, PaymentId, ReplicaIndex, ShardAddress};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -151,9 +154,42 @@ impl Node {
         stored::pruned(&self.committed())
     }
 
-    /// The first epoch with all its payments; 0 if this node has all payments ever made.
-    pub(crate) fn first_kept(&self) -> Epoch {
+    /// The first epoch from which on the store has no gap.
+    pub(crate) fn first_in_store(&self) -> Epoch {
         stored::first_kept(&self.committed())
+    }
+
+    /// The first epoch from which on this node has all payments, in its store or its archive; 0 if it has all payments ever made.
+    pub(crate) fn first_kept(&self) -> Epoch {
+        self.handle.past.first_complete(self.first_in_store())
+    }
+
+    /// Searches the archive for a record that is older than the store. `search` runs only if the index has the id.
+    async fn search_archive<T: Send + 'static>(
+        &self,
+        id: Digest,
+        search: impl FnOnce(&Past) -> Option<T> + Send + 'static,
+    ) -> Result<Option<T>, RpcError> {
+        if !self.handle.past.may_have(&id) {
+            return Ok(None);
+        }
+        let handle = self.handle.clone();
+        getters::run(Turn::Archive, move || search(&handle.past)).await
+    }
+
+    /// The record with this id and its epoch, if it is older than the store and in the archive.
+    pub(crate) async fn archived(&self, id: Digest) -> Result<Option<(Epoch, Record)>, RpcError> {
+        self.search_archive(id, move |past| past.find(&id).map(|(decided, record)| (decided.cut.header.epoch, record)))
+            .await
+    }
+
+    /// The receipt of such a record, if it is of the kind that `is_wanted` accepts.
+    pub(crate) async fn archived_receipt(
+        &self,
+        id: Digest,
+        is_wanted: fn(&Record) -> bool,
+    ) -> Result<Option<HistoryReceipt>, RpcError> {
+        self.search_archive(id, move |past| past.receipt(&id, is_wanted)).await
     }
 
     /// The error for an unknown payment.
@@ -243,6 +279,15 @@ pub(crate) fn pruned(what: &str, first: Epoch) -> RpcError {
 /// The error for a store that cannot be read.
 pub(crate) fn store_error(error: smt_store::StoreError) -> RpcError {
     RpcError::new(ErrorKind::Internal, format!("cannot read the store: {error}"))
+}
+
+/// The error for an archive that cannot be read. The details name files, so they go only to the log.
+pub(crate) fn archive_error(error: smt_archive::ArchiveError) -> RpcError {
+    tracing::warn!("cannot answer from the archive: {}", smt_base::output::chain(&error));
+    RpcError::new(
+        ErrorKind::ShardUnavailable,
+        "this node cannot read a part of its archive: try again, or use another endpoint",
+    )
 }
 
 /// Runs `read`, which reads so many small rows. For more than a few, the runtime's other tasks move to another thread meanwhile.

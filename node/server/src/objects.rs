@@ -177,7 +177,9 @@ impl Objects {
         }
         let log = self.newest_log().await?;
         let page = getters::run(Turn::Scans(object), move || log.page(object, from, ran, limit)).await?;
-        page.ok_or_else(|| node::pruned("older operations were deleted here, or never fetched", self.node.first_kept()))
+        page.ok_or_else(|| {
+            node::pruned("older operations were deleted here, or never fetched", self.node.first_in_store())
+        })
     }
 
     /// The last entry that has run here. An object that is gone is unknown, unless it has operations from the ordinal `unread` on:
@@ -388,7 +390,7 @@ impl Objects {
         let log = self.log(newest);
         let operation = log.operation_at(number, Some(object)).ok_or_else(unknown)?;
         let forgotten =
-            || node::pruned("the state before that operation is no longer in memory", self.node.first_kept());
+            || node::pruned("the state before that operation is no longer in memory", self.node.first_in_store());
         let before = before.ok_or_else(forgotten)?;
         let replay = move || {
             let positions = before.ran().saturating_add(1)..=position;

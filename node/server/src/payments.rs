@@ -2,7 +2,8 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`accounts`] | balances, histories and credits of this shard |
+//! | [`accounts`], `histories` | balances, credits and account histories of this shard |
+//! | [`epochs`] | everything that this shard has decided, for indexers |
 //! | [`receipts`], `batches` | build receipts from stored batches |
 //! | [`lookup`], `seqs` | find payments by id, and by their payer's seqs |
 //! | [`records`] | proves credits and outcomes with the shard's history |
@@ -11,6 +12,8 @@
 pub(crate) mod accounts;
 pub(crate) mod batches;
 mod counters;
+pub(crate) mod epochs;
+mod histories;
 pub(crate) mod lookup;
 pub(crate) mod receipts;
 pub(crate) mod records;

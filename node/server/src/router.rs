@@ -15,6 +15,7 @@ use crate::node::Node;
 use crate::objects::{Objects, is_unaccepted};
 use crate::payments::Payments;
 use crate::payments::accounts::Accounts;
+use crate::payments::epochs;
 use crate::payments::lookup::{Lookup, Search};
 use crate::payments::receipts::Receipts;
 use crate::payments::records::Records;
@@ -166,6 +167,38 @@ impl Router {
             return self.answer_here::<M>(params).await;
         }
         self.forwarder.ask_for_longest_past(shard, &Request::of::<M>(&params), missed).await
+    }
+
+    /// Returns `answer`, unless its node has deleted that part of the past. Then it asks the shard's replicas, because one may have an archive.
+    async fn unless_pruned<M: MethodDef>(
+        &self,
+        shard: ShardAddress,
+        params: &M::Params,
+        answer: Result<M::Reply, RpcError>,
+    ) -> Result<M::Reply, RpcError> {
+        match answer {
+            Err(pruned) if pruned.kind == ErrorKind::Pruned => {
+                self.forwarder.ask_for_longest_past(shard, &Request::of::<M>(params), |_| 0).await.map_err(|_| pruned)
+            }
+            answer => answer,
+        }
+    }
+
+    /// A follower has no votes from which to make a receipt, but its archive can prove an old payment.
+    async fn get_receipt(&self, params: schema::ById) -> Result<schema::ReceiptReply, RpcError> {
+        let shard = params.id.shard(self).await?;
+        let knows = if self.node.handle.past.may_have(&PaymentId::from(params.id).0) { CUTS } else { LIVE };
+        let answer = self.answer_in::<methods::GetReceipt>(shard, knows, params.clone()).await;
+        self.unless_pruned::<methods::GetReceipt>(shard, &params, answer).await
+    }
+
+    async fn get_epochs(&self, params: schema::EpochsQuery) -> Result<schema::EpochRows, RpcError> {
+        let shard = self.node.shard(&params.shard)?;
+        let answer = match self.node.is_in(shard) {
+            true => self.answer_here::<methods::GetEpochs>(params.clone()).await,
+            false => self.forwarder.ask_shard(shard, &Request::waiting(methods::GetEpochs::NAME, &params)).await,
+        };
+        self.unless_pruned::<methods::GetEpochs>(shard, &params, answer).await
     }
 
     async fn submit_transactions(&self, params: schema::SubmitTransactions) -> Result<schema::SubmittedAll, RpcError> {
@@ -364,6 +397,7 @@ implement!(Local::answer(router, params) {
     GetTransactions => router.lookup.get_transactions(params),
     GetSeqProof => router.lookup.get_seq_proof(params),
     GetOutcome => router.records.get_outcome(params),
+    GetEpochs => epochs::get_epochs(&router.node, params),
     GetHistoryReceipt => router.records.get_history_receipt(params),
     GetReceipt => router.receipts.get_receipt(params),
     GetPayerReceipts => router.lookup.get_payer_receipts(&router.receipts, params),
@@ -411,6 +445,8 @@ implement!(Routed::call(router, params) {
     SubmitOperation => context::within(params.timeout(), router.submit_operation(params.operation)),
     CallFaucet => context::within(params.timeout(), router.faucet.call(params)),
     GetOutcome => context::within(params.timeout(), router.get_outcome(params)),
+    GetReceipt => router.get_receipt(params),
+    GetEpochs => context::within(params.timeout(), router.get_epochs(params)),
     GetAccount => router.get_account(params),
     GetAccountHistory => router.get_account_history(params),
     GetPayerReceipts => router.answer_from_histories::<Self>(router.node.home(&params.address)?, LIVE, params, |_| 0),

@@ -14,6 +14,7 @@ use smt_consensus::prune::{Horizon, Pruner};
 use smt_consensus::{Ledger as _, stored};
 use smt_genesis::network_of;
 use smt_ledger::ShardLedger;
+use smt_replica::past::last_archived;
 use smt_server::tasks::prune::slice;
 use smt_store::disk::Disk;
 use smt_store::{Durability, Examined, Store, StoreContext};
@@ -40,11 +41,14 @@ pub(super) struct Prune {
     /// Delete payments older than N epochs; at least 64
     #[arg(long, value_name = "N")]
     retain_epochs: u64,
+    /// Also delete epochs that the node has not yet put into its archive
+    #[arg(long)]
+    also_unarchived: bool,
 }
 
 impl Prune {
     pub(super) fn run(&self) -> anyhow::Result<ExitCode> {
-        let Prune { state, genesis, retain_epochs } = self;
+        let Prune { state, genesis, retain_epochs, .. } = self;
         check_retained(*retain_epochs).map_err(|broken| anyhow!("--retain-epochs {retain_epochs}: {}", broken.rule))?;
         ensure!(*retain_epochs > 0, "--retain-epochs 0 would delete nothing");
         let (network, genesis_hash) = network_of(&read_genesis(genesis)?).context("the genesis file")?;
@@ -82,7 +86,14 @@ impl Prune {
     ) -> anyhow::Result<(Epoch, Option<u64>)> {
         let state = held(node, original)?;
         let copy = Arc::new(original.copy(context, identity)?);
-        let first = delete_old(node, &copy, state.0, self.retain_epochs)?;
+        let archived = last_archived(&Disk::new(original.clone())).filter(|_| !self.also_unarchived);
+        let unarchived = archived.map_or(0, |last| state.0.0.saturating_sub(last.0));
+        if unarchived > self.retain_epochs {
+            say(&format!(
+                "keeping the last {unarchived} epochs, which are not in the node's archive; --also-unarchived deletes them"
+            ));
+        }
+        let first = delete_old(node, &copy, state.0, self.retain_epochs.max(unarchived))?;
         let (dir, bytes) = (copy.dir().to_path_buf(), copy.table_bytes());
         drop(copy);
         let findings = check(&dir, &self.genesis)?;

@@ -232,6 +232,7 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         clock: Clock::start(),
         disk_reserve_mib: DISK_RESERVE_MIB,
         wire_version_max: peers::PROTOCOL_VERSION,
+        archive: None,
     };
     let opened = start::open(replica, &StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2));
     let (mut replica, disk) = opened.context("to export from a running node, use --from")?.into_parts();

@@ -93,6 +93,9 @@ pub struct DevCommand {
     /// 0 sets no limit [default: 0]
     #[arg(long, value_name = "SIZE", value_parser = crate::run::settings::size)]
     retain_bytes: Option<u64>,
+    /// Keep the history of all shards in this directory, for `smt-node archive`
+    #[arg(long, value_name = "DIR")]
+    archive: Option<PathBuf>,
     /// Stop accepting payments when less than N MiB of disk space is free [default: 1024]
     #[arg(long, value_name = "N")]
     disk_reserve_mib: Option<u32>,
@@ -133,6 +136,7 @@ impl DevCommand {
             ("--rpc-port", "rpc_port", self.rpc_port.map(Value::from)),
             ("--exact-ports", "exact_ports", self.exact_ports.map(Value::from)),
             ("--retain-epochs", "retain_epochs", self.retain_epochs.map(Value::from)),
+            ("--archive", "archive", self.archive.as_ref().map(|dir| Value::from(dir.to_string_lossy().into_owned()))),
             ("--retain-bytes", "retain_bytes", self.retain_bytes.map(Value::from)),
             ("--disk-reserve-mib", "disk_reserve_mib", self.disk_reserve_mib.map(Value::from)),
             ("--prove", "prove", self.prove.map(Value::from)),
@@ -198,7 +202,8 @@ impl DevCommand {
         let DevSettings { retain_epochs, retain_bytes, disk_reserve_mib, .. } = *settings;
         let retention = Retention { epochs: retain_epochs, bytes: retain_bytes };
         let rpc = settings.rpc.clone();
-        let options = DevOptions { host, rpc_port, next_port: !exact_ports, rpc, retention, disk_reserve_mib };
+        let archive = settings.archive.clone();
+        let options = DevOptions { host, rpc_port, next_port: !exact_ports, rpc, retention, archive, disk_reserve_mib };
         let mut interrupts = Interrupts::new()?;
         if self.child {
             std::thread::spawn(stop_with_parent);

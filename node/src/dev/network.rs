@@ -12,6 +12,7 @@ use smt_genesis::shape::Shape;
 use smt_genesis::{NetworkError, network_of};
 use smt_gossip::{Multiaddr, PeerAddr};
 use smt_replica::ReplicaHandle;
+use smt_replica::archiver::ArchiveSettings;
 use smt_replica::disk_space::free_bytes;
 use smt_replica::first_start;
 use smt_replica::peers::{About, NetworkView, PeerBook, Records};
@@ -50,6 +51,8 @@ pub struct DevOptions {
     pub rpc: RpcConfig,
     /// How much of the past each replica keeps.
     pub retention: Retention,
+    /// The archive into which the first replica of each shard seals its epochs.
+    pub archive: Option<PathBuf>,
     /// MiB of disk space to keep free.
     pub disk_reserve_mib: u32,
 }
@@ -122,6 +125,7 @@ pub struct DevNetwork {
     context: StoreContext,
     rpc: RpcConfig,
     retention: Retention,
+    archive: Option<PathBuf>,
     disk_reserve_mib: u32,
     members: BTreeMap<NodeId, DevReplica>,
     /// Last field, dropped last: dropping it may delete the directory.
@@ -172,6 +176,7 @@ impl DevNetwork {
             state,
             rpc: options.rpc.clone(),
             retention: options.retention,
+            archive: options.archive.clone(),
             disk_reserve_mib: options.disk_reserve_mib,
             members: BTreeMap::new(),
         };
@@ -219,7 +224,10 @@ impl DevNetwork {
         let mut params = params(self.shape.epoch_ms);
         // All shards cut at the same moment, on the same few cores.
         params.view_timeout_us = params.view_timeout_us.max(params.epoch_us / 2);
+        let (named, keeps_all) =
+            (self.archive.clone().filter(|_| node.replica.0 == 0), self.retention == Retention::default());
         StartReplica {
+            archive: ArchiveSettings::choose(named, &self.state.replica(node), keeps_all, Vec::new()),
             node,
             secrets: ReplicaSecrets::development(self.shape.seed, node),
             next_secrets: None,

@@ -45,6 +45,8 @@ pub struct DevSettings {
     pub retain_epochs: u64,
     /// Keep about this many bytes of history, but at least 64 epochs; 0 sets no limit.
     pub retain_bytes: u64,
+    /// The directory of an archive with the history of all shards.
+    pub archive: Option<PathBuf>,
     /// Pause when fewer MiB of disk space are free.
     pub disk_reserve_mib: u32,
     /// Whether a second process proves the network's state.
@@ -75,6 +77,7 @@ impl Default for DevSettings {
             exact_ports: false,
             retain_epochs: 0,
             retain_bytes: 0,
+            archive: None,
             disk_reserve_mib: DISK_RESERVE_MIB,
             prove: true,
             circuits: None,

@@ -121,12 +121,19 @@ pub struct RunCommand {
     /// 0 sets no limit [default: 0]
     #[arg(long, value_name = "SIZE", value_parser = crate::run::settings::size)]
     retain_bytes: Option<u64>,
+    /// Keep the shard's whole history in this directory, as files that anybody can copy and verify. The node deletes nothing from its store
+    /// before it is in there, and fetches the epochs that it has missed.
+    #[arg(long, value_name = "DIR")]
+    archive: Option<PathBuf>,
+    /// A published archive, from which the node fetches the epochs that its peers do not have. May be repeated.
+    #[arg(long = "archive-url", value_name = "URL")]
+    archive_urls: Vec<String>,
     /// Pause when less than N MiB of disk space is free. A paused replica does not vote, and soon refuses reads. It
     /// resumes when there is space [default: 1024]
     #[arg(long, value_name = "N")]
     disk_reserve_mib: Option<u32>,
     /// Use no wire version newer than N. During an upgrade, set it to that of the previous release, so that you can still
-    /// roll back [default: 13]
+    /// roll back [default: 14]
     #[arg(long, value_name = "N")]
     wire_version_max: Option<u16>,
     /// Directory with the network's proving keys. With it, a second process proves the network's state.
@@ -173,6 +180,8 @@ impl RunCommand {
             ("--listen", "listen", self.listen.clone().map(Value::from)),
             ("--retain-epochs", "retain_epochs", self.retain_epochs.map(Value::from)),
             ("--retain-bytes", "retain_bytes", self.retain_bytes.map(Value::from)),
+            ("--archive", "archive", path(&self.archive)),
+            ("--archive-url", "archive_urls", texts(&self.archive_urls)),
             ("--disk-reserve-mib", "disk_reserve_mib", self.disk_reserve_mib.map(Value::from)),
             ("--wire-version-max", "wire_version_max", self.wire_version_max.map(Value::from)),
             ("--circuits", "circuits", path(&self.circuits)),
@@ -458,6 +467,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         clock,
         disk_reserve_mib: settings.disk_reserve_mib,
         wire_version_max: settings.wire_version_max,
+        archive: settings.archive(&state).map_err(|broken| anyhow::anyhow!(broken.rule))?,
     };
     let context = StoreContext::new(CACHE_BYTES, WRITE_BUFFER_BYTES);
     let opened = tokio::task::spawn_blocking(move || start::open(replica, &context)).await?.map_err(with_advice)?;
@@ -482,7 +492,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
     let retention = Retention { epochs: settings.retain_epochs, bytes: settings.retain_bytes };
     if view.genesis.limits.prices.is_some() && (settings.retain_epochs, settings.retain_bytes) == (0, 0) {
         tracing::warn!(
-            "this node keeps its whole history, so strangers can fill its disk; unless it is an archive, set --retain-bytes"
+            "this node keeps its whole history, so strangers can fill its disk; set --retain-bytes, with --archive if it should keep old payments"
         );
     }
     let mut member = Member::start(opened, view.clone(), front, retention).await?;

@@ -2,16 +2,18 @@
 
 use serde::{Deserialize, Deserializer, Serialize};
 use smt_api::RpcConfig;
+use smt_archive::web::Mirror;
 use smt_base::config::{Broken, Settings};
 use smt_base::host::{is_place, socket_addr};
 use smt_consensus::prune::RETAINED_MIN;
 use smt_gossip::{PeerAddr, PeerId};
+use smt_replica::archiver::ArchiveSettings;
 use smt_replica::disk_space::DISK_RESERVE_MIB;
 use smt_replica::peers::record::{ADDRESSES_MAX, is_plain};
 use smt_replica::peers::{PROTOCOL_VERSION, PROTOCOL_VERSION_MIN};
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Settings of `smt-node run`. Required are the genesis, the keys and the state directory, and an address book or a
 /// bootnode.
@@ -44,6 +46,10 @@ pub struct RunSettings {
     pub retain_epochs: u64,
     /// Keep about this many bytes of history, but at least 64 epochs; 0 sets no limit.
     pub retain_bytes: u64,
+    /// The directory of the node's archive. The node seals every epoch into it, and answers queries about old ones from it.
+    pub archive: Option<PathBuf>,
+    /// Published archives, from which the node fetches the epochs that its peers do not have.
+    pub archive_urls: Vec<String>,
     /// Index the payments of each account. Without that, a node takes less CPU time and disk, and forwards such queries to a replica.
     pub account_histories: bool,
     /// Pause when fewer MiB of disk space are free.
@@ -87,6 +93,8 @@ impl Default for RunSettings {
             listen: None,
             retain_epochs: 0,
             retain_bytes: 0,
+            archive: None,
+            archive_urls: Vec::new(),
             account_histories: true,
             disk_reserve_mib: DISK_RESERVE_MIB,
             wire_version_max: PROTOCOL_VERSION,
@@ -106,6 +114,7 @@ impl Settings for RunSettings {
     fn check(&self) -> Result<(), Broken> {
         check_retained(self.retain_epochs)?;
         self.check_faucet()?;
+        self.archive(Path::new(""))?;
         if !(PROTOCOL_VERSION_MIN..=PROTOCOL_VERSION).contains(&self.wire_version_max) {
             let rule = format!(
                 "this release's oldest wire version is {PROTOCOL_VERSION_MIN}, and its newest is {PROTOCOL_VERSION}"
@@ -154,6 +163,21 @@ impl Settings for RunSettings {
 }
 
 impl RunSettings {
+    /// The archive of a node with the state directory `state`.
+    pub(crate) fn archive(&self, state: &Path) -> Result<Option<ArchiveSettings>, Broken> {
+        let broken = |url: &String, rule| Broken::new("archive_urls", format!("{url:?}"), rule);
+        let mirrors = self.archive_urls.iter().map(|url| Mirror::new(url).map_err(|rule| broken(url, rule)));
+        let keeps_all = (self.retain_epochs, self.retain_bytes) == (0, 0);
+        let chosen =
+            ArchiveSettings::choose(self.archive.clone(), state, keeps_all, mirrors.collect::<Result<_, _>>()?);
+        match self.archive_urls.first().filter(|_| chosen.is_none()) {
+            Some(url) => {
+                Err(broken(url, "needs archive, because a node with a retention has no other place for old epochs"))
+            }
+            None => Ok(chosen),
+        }
+    }
+
     fn check_faucet(&self) -> Result<(), Broken> {
         if let Some(url) = &self.faucet_url {
             let broken = |rule: String| Broken::new("faucet_url", format!("{url:?}"), rule);
@@ -246,10 +270,10 @@ mod tests {
         };
         assert_eq!([0, 9400].map(with_book), [false, true]);
         assert!(load("SMT_LISTEN", "/ip4/0.0.0.0/tcp/0").is_ok());
-        assert_eq!(load("SMT_WIRE_VERSION_MAX", "13").unwrap().settings().wire_version_max, 13);
+        assert_eq!(load("SMT_WIRE_VERSION_MAX", "14").unwrap().settings().wire_version_max, 14);
         for (name, text, word) in [
-            ("SMT_WIRE_VERSION_MAX", "12", "oldest wire version is 13"),
-            ("SMT_WIRE_VERSION_MAX", "14", "newest is 13"),
+            ("SMT_WIRE_VERSION_MAX", "13", "oldest wire version is 14"),
+            ("SMT_WIRE_VERSION_MAX", "15", "newest is 14"),
             ("SMT_RPC_ADDR", "localhost", "rpc_addr"),
             ("SMT_ANNOUNCE", "/ip4/10.0.0.1/tcp/0", "1 to 65535"),
             ("SMT_ANNOUNCE", "/ip4/0.0.0.0/tcp/9400", "others can dial"),

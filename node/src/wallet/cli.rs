@@ -435,7 +435,7 @@ pub struct VerifyReceipt {
     #[arg(long, value_name = "FILE")]
     pub genesis: Option<PathBuf>,
     /// Fail if the genesis has another hash
-    #[arg(long, value_name = "HASH", value_parser = parse_digest)]
+    #[arg(long, value_name = "HASH", env = "SMT_GENESIS_HASH", value_parser = parse_digest)]
     pub genesis_hash: Option<Digest>,
     /// The wallet and the network.
     #[command(flatten)]

@@ -11,7 +11,7 @@ use smt_base::durable;
 use smt_base::version::Unsupported;
 
 /// The format this program writes and reads.
-pub const FORMAT_VERSION: u32 = 14;
+pub const FORMAT_VERSION: u32 = 15;
 
 const IDENTITY_BYTES_MAX: usize = 256;
 const HEADER_BYTES_MAX: u64 = 4096;

@@ -325,7 +325,7 @@ fn unknown_setting() {
     assert_eq!(code, 2, "{text}");
     assert!(
         text.contains(&format!(
-            "error: unknown key `epoch_mss` in file {file}; known keys: accounts, balance, circuits, closed,"
+            "error: unknown key `epoch_mss` in file {file}; known keys: accounts, archive, balance, circuits,"
         )),
         "{text}"
     );

@@ -97,7 +97,10 @@ fn an_escrow_between_two_shards_is_paid_released_and_refunded_by_itself() {
     };
     assert_eq!(history(seller.text(), Direction::In), [(100, Some(b'0'))]);
     assert_eq!(history(buyer.text(), Direction::In), [(70, Some(b'1')), (99, None)]);
-    assert_eq!(history(escrow.clone(), Direction::Out), [(70, Some(b'1')), (100, Some(b'0')), (99, None)]);
+    // The refund and the release may be in one epoch, within which a history is not in the order of execution.
+    let mut paid_out = history(escrow.clone(), Direction::Out);
+    paid_out[1..].sort_unstable();
+    assert_eq!(paid_out, [(70, Some(b'1')), (99, None), (100, Some(b'0'))]);
 }
 
 /// What a trader has counted: held, planned, rung, told, heard, faults.

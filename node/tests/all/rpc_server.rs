@@ -69,6 +69,7 @@ impl Backend for Examples {
         get_outcome: OutcomeQuery => MessageOutcome,
         get_history_receipt: RecordQuery => ReceiptReply,
         get_link: LinkQuery => Link,
+        get_epochs: EpochsQuery => EpochRows,
         get_snapshot: SnapshotQuery => Snapshot,
         get_replica: ReplicaQuery => NodeInfo,
         get_global_cut: GlobalCutQuery => GlobalCut,

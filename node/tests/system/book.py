@@ -1,4 +1,4 @@
-"""Runs the commands of README.md, docs/start, docs/apps, docs/build/assets.md and docs/build/gas.md against a real development network.
+"""Runs the commands of README.md, docs/start, docs/apps, and three other pages against a real development network.
 
   scripts/test book [PAGE…]
 
@@ -22,10 +22,11 @@ import tempfile
 import time
 from pathlib import Path
 
-from .launcher import ROOT, Failed, Process, environment, exit_on_signals, program, until
+from .launcher import ROOT, Failed, Process, environment, exit_on_signals, program, reserve_ports, until
 
 RELEASE = "smt-node-" + re.search(r'^version = "(.*)"', (ROOT / "Cargo.toml").read_text(), re.M)[1]
 SECONDS_MAX = 600  # For one command, which may have to wait for the first proof.
+WEB_PORT = "8000"  # That of a web server which a page starts.
 NOT_RUN = {
     "./scripts/run": "it builds the program, and then runs smt-node dev",
     "./scripts/test": "it runs this test",
@@ -59,6 +60,7 @@ class Terminal:
 
     def __init__(self, node, folder):
         self.folder, self.ports, self.count = folder, {}, 0
+        self.web_port = str(reserve_ports(1)[0])
         install(node, folder / RELEASE)
         (folder / "rust-toolchain.toml").symlink_to(ROOT / "rust-toolchain.toml")
         env = environment(SMT_RPC_PORT=0, SMT_LOG="error", XDG_DATA_HOME=folder, TMPDIR=folder, RUST_BACKTRACE=0)
@@ -81,7 +83,8 @@ class Terminal:
         return path
 
     def with_real_ports(self, text):
-        return re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda port: self.ports.get(port[0], port[0]), text)
+        ports = self.ports | {WEB_PORT: self.web_port}
+        return re.sub(r"(?:(?<=127\.0\.0\.1:)|(?<=http\.server ))\d+", lambda port: ports.get(port[0], port[0]), text)
 
     def execute(self, command, is_server=False):
         """Returns exit code and output. A server keeps running, and has no exit code once it has printed how to stop it."""
@@ -134,8 +137,9 @@ def run_page(terminal, page):
         terminal.run(f"tar -czf {RELEASE}-x86_64-linux.tar.gz --remove-files {RELEASE}")
     else:
         terminal.run(f'export PATH="$PWD/{RELEASE}/bin:$PATH"')
-    if page.parent.name == "apps":  # These chapters begin with a running network.
+    if page.parent.name in ("apps", "operate"):
         terminal.run('export PATH="${CLIENT_PYTHON:+${CLIENT_PYTHON%/*}:}$PATH"')
+    if page.parent.name == "apps":  # These chapters begin with a running network.
         terminal.run("smt-node dev --shards 1")
     for language, text in blocks(page):
         if language == "sh" and text.startswith("$ "):
@@ -172,7 +176,7 @@ def main():
         return 0
     exit_on_signals()
     book = [ROOT / "README.md", *sorted(ROOT.glob("docs/start/*.md")), *sorted(ROOT.glob("docs/apps/*.md"))]
-    book += [ROOT / "docs/build/assets.md", ROOT / "docs/build/gas.md"]
+    book += [ROOT / "docs/build/assets.md", ROOT / "docs/build/gas.md", ROOT / "docs/operate/archive.md"]
     pages = [Path(name) for name in sys.argv[1:]] or [page for page in book if page.name != "first-proof.md"]
     failed = 0
     for page in pages:

@@ -108,7 +108,7 @@ class Network:
 
     def verify_own(self, receipt: bytes, signed: bytes) -> Payment:
         """Verifies the receipt of a payment whose signature is known to be valid. It is for the library, and raises `Unproven`."""
-        payment = self._verify(receipt, signed)
+        payment = history_receipt.verify(self, receipt) if receipt.startswith(history_receipt.MARK) else self._verify(receipt, signed)
         need(payment.signed[:-64] == signed[:-64], "it is for another payment")
         return payment
 

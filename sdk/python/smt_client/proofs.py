@@ -49,11 +49,15 @@ def next_seq(proof: bytes, state_root: bytes, address: bytes, level: int) -> int
     return int.from_bytes(value[8:], "little") if value else 0
 
 
+def slot_key(address: bytes, seq: int) -> bytes:
+    """The key of an account's seq in a transaction trie."""
+    return digest("smt 2026-11-20 transaction key", address, little(seq, 8))
+
+
 def consumer(proof: bytes, state_root: bytes, epoch: int, address: bytes, seq: int) -> bytes | None:
     """The id of the payment that has consumed a seq, or None if the seq was skipped. `epoch` is that of the header."""
     reader = Reader(proof)
-    key = digest("smt 2026-11-20 transaction key", address, little(seq, 8))
-    value = SlotProof.read(reader, state_root, epoch).value(key) or b""
+    value = SlotProof.read(reader, state_root, epoch).value(slot_key(address, seq)) or b""
     reader.end()
     need(value == b"\x01" or len(value) == 33 and value[0] == 0, "the cut has not consumed the seq")
     return value[1:] or None

@@ -170,7 +170,8 @@ impl Network {
     /// Verifies a payment's receipt, or the history receipt of a credit, offline. Returns what it proves, or fails with `bad_receipt`.
     pub fn verify_receipt(&self, receipt: &[u8]) -> Result<Payment> {
         let bad = |why: String| Error::new("bad_receipt", why);
-        if HistoryReceipt::is_one(receipt) {
+        let record = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES).map(|receipt| receipt.record);
+        if HistoryReceipt::is_one(receipt) && !matches!(record, Ok(Record::Payment(_))) {
             return self.credit(receipt).map(|(_, credit)| credit).map_err(|error| bad(error.message));
         }
         let (_, shown) = self.verify(receipt).map_err(|error| bad(error.to_string()))?;
@@ -191,7 +192,7 @@ impl Network {
     pub(crate) fn credit(&self, bytes: &[u8]) -> Result<(SnapshotHeader, Payment)> {
         let (receipt, record) = self.verify_record(bytes).map_err(|error| bad_reply(error.to_string()))?;
         let Record::Credit(credit) = record else {
-            return Err(bad_reply("the receipt proves an operation, not a payment"));
+            return Err(bad_reply("the receipt proves no credit"));
         };
         let credit = Payment::of_credit(self.prefix(), &credit, receipt.proof.slot.epoch, bytes.to_vec());
         Ok((receipt.header, credit))
@@ -218,13 +219,19 @@ impl Network {
     }
 
     /// Verifies a receipt, and returns the records of `smt-types`. Takes q + 1 signature checks, and a header's signatures for each hand-over.
-    pub fn verify(&self, receipt: &[u8]) -> Result<(Receipt, FinalPayment), ProofError> {
+    ///
+    /// An archived payment has a history receipt instead, so the first record is `None` for it.
+    pub fn verify(&self, receipt: &[u8]) -> Result<(Option<Receipt>, FinalPayment), ProofError> {
+        if HistoryReceipt::is_one(receipt) {
+            let receipt = HistoryReceipt::from_bytes(receipt, MAX_HISTORY_RECEIPT_BYTES)?;
+            return Ok((None, receipt.verify_payment(&*self.committee(receipt.header.shard)?, &RealChecker)?));
+        }
         let receipt = Receipt::from_bytes(receipt, MAX_RECEIPT_BYTES)?;
         let shown = receipt.verify(&*self.committee(receipt.header.shard)?, &RealChecker)?;
         if !receipt.hand_overs.is_empty() {
             self.learn(&mut self.succession(receipt.header.shard)?, &receipt.hand_overs);
         }
-        Ok((receipt, shown))
+        Ok((Some(receipt), shown))
     }
 
     /// The next seq in a reply of `smt_getProof`.

@@ -218,7 +218,7 @@ impl Wallet {
         let deadline = self.patience().deadline;
         let network = self.connection.network().await?;
         let verified = network.verify(&payment.receipt);
-        let (receipt, shown) = verified.map_err(|error| Error::new("bad_receipt", error.to_string()))?;
+        let (_, shown) = verified.map_err(|error| Error::new("bad_receipt", error.to_string()))?;
         if payment.payee.raw().is_object() {
             let (relay, patience) = (Relay::new(&self.connection, deadline), Patience { wait: wanted, deadline });
             let reply = await_reply(&relay, &network, (shown.id(), payment.payee), patience).await?;
@@ -226,7 +226,7 @@ impl Wallet {
         }
         let attempt = || async {
             let reply =
-                Relay::new(&self.connection, deadline).call(Query::Submit(&receipt.payment, wanted, PATIENCE)).await?;
+                Relay::new(&self.connection, deadline).call(Query::Submit(shown.payment(), wanted, PATIENCE)).await?;
             let has_reached = Progress::parse(&field::<String>(&reply, "stage")?) >= Some(wanted);
             has_reached.then_some(()).ok_or_else(|| bad_reply("the endpoint has answered before the wanted stage"))
         };

@@ -1,10 +1,10 @@
-// Verifies history receipts of credits, by the steps of `docs/reference/formats.md`. They prove the payments and the replies of objects.
+// Verifies history receipts, by the steps of `docs/reference/formats.md`. They prove the payments and replies of objects, and archived payments.
 import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
-import { HAND_OVERS_MAX, readHandOver, readHeader, readSignatures, shardOf } from "./committee.js";
+import { HAND_OVERS_MAX, isSigned, readHandOver, readHeader, readSignatures, shardOf } from "./committee.js";
 import { addressText, digest } from "./key.js";
-import { CALL_BYTES_MAX, memoTextOf, SENT_BYTES_MAX } from "./payment.js";
-import { readSlotProof } from "./proof.js";
+import { accountOf, CALL_BYTES_MAX, memoTextOf, readPayment, SENT_BYTES_MAX } from "./payment.js";
+import { readSlotProof, slotKey } from "./proof.js";
 import { need, Reader } from "./reader.js";
 import type { Authority, FinalPayment } from "./receipt.js";
 
@@ -13,11 +13,17 @@ const KIND_BYTES_MAX = 128;
 const TEXT_BYTES_MAX = 512;
 /** The value of a record's leaf in the transaction trie. */
 const RECORDED = 2;
+/** The tags of records. */
+const CREDIT = 0;
+const SIGNED = 2;
 
 export const isHistoryReceipt = (receipt: Uint8Array): boolean => equalBytes(receipt.subarray(0, MARK.length), MARK);
 
-/** Throws unless a certified cut has the receipt's credit. That cut must be of the shard of `account`, or else of the payer or the payee. */
-export function readHistoryReceipt(receipt: Uint8Array, authority: Authority, account?: Uint8Array): FinalPayment {
+/**
+ * Throws unless a certified cut has the receipt's credit or payment. That cut must be of the shard of `account`, or else of the payer or the payee.
+ * With `mustBeSigned`, only the payment of a key counts.
+ */
+export function readHistoryReceipt(receipt: Uint8Array, authority: Authority, account?: Uint8Array, mustBeSigned = false): FinalPayment {
   const { address_prefix, level } = authority;
   const reader = new Reader(receipt);
   need(equalBytes(reader.take(MARK.length), MARK), "it is no history receipt");
@@ -25,15 +31,13 @@ export function readHistoryReceipt(receipt: Uint8Array, authority: Authority, ac
   const handOvers = reader.list(HAND_OVERS_MAX, () => readHandOver(reader));
   const slot = readSlotProof(reader, header);
 
-  const start = reader.at;
-  need(reader.number(1) === 0, "it is not of a payment");
-  const [payer, seq, id, payee, amount] = [reader.take(32), reader.u64(), reader.take(32), reader.take(32), reader.u64()];
-  const { memo = new Uint8Array(), ...outcome } = readContent(reader);
+  const tag = reader.number(1);
+  need(tag === SIGNED || (tag === CREDIT && !mustBeSigned), "it is not of a payment");
+  const { id, payer, payee, amount, seq, memo = new Uint8Array(), ...outcome } = (tag === SIGNED ? readSigned : readCredit)(reader, slot.valueOf);
   reader.end();
-  const value = slot.valueOf(digest("smt 2026-12-30 history record", reader.since(start)));
-  need(value?.length === 1 && value[0] === RECORDED, "the history does not have its record");
 
   const shard = new Reader(header.home.subarray(5)).number(4);
+  need(tag !== SIGNED || shardOf(payer, level) === shard, "the payer is in another shard");
   need((account ? [account] : [payer, payee]).some((address) => shardOf(address, level) === shard), "it is of another shard");
   const succession = authority.succession(shard);
   const chain = succession.follow(handOvers);
@@ -57,6 +61,28 @@ export function readHistoryReceipt(receipt: Uint8Array, authority: Authority, ac
     served: { since: committee.since, ...(until !== undefined && { until }) },
     ...outcome,
   };
+}
+
+/** What a record says. Its reader has checked its leaf in the transaction trie. */
+type Recorded = Record<"id" | "payer" | "payee", Uint8Array> & Pick<FinalPayment, "amount" | "seq"> & ReturnType<typeof readContent>;
+type Leaves = (key: Uint8Array) => Uint8Array | undefined;
+
+function readCredit(reader: Reader, valueOf: Leaves): Recorded {
+  const start = reader.at - 1;
+  const [payer, seq, id, payee, amount] = [reader.take(32), reader.u64(), reader.take(32), reader.take(32), reader.u64()];
+  const content = readContent(reader);
+  const value = valueOf(digest("smt 2026-12-30 history record", reader.since(start)));
+  need(value?.length === 1 && value[0] === RECORDED, "the history does not have its record");
+  return { id, payer, payee, amount, seq, ...content };
+}
+
+function readSigned(reader: Reader, valueOf: Leaves): Recorded {
+  const { id, payerKey, signature, payee, amount, seq, memo } = readPayment(reader);
+  const payer = accountOf(payerKey);
+  const value = valueOf(slotKey(payer, seq));
+  need(value?.[0] === 0 && equalBytes(value.subarray(1), id), "the history does not have the payment");
+  need(isSigned(signature, id, payerKey), "the payer has not signed");
+  return { id, payer, payee, amount, seq, memo };
 }
 
 function readContent(reader: Reader): Partial<Pick<FinalPayment, "memo" | "answer" | "refusal">> {

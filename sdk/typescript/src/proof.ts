@@ -34,10 +34,13 @@ export function provenEntry(proof: Uint8Array, header: State, object: Uint8Array
   return value;
 }
 
+/** The key of an account's seq in a transaction trie. */
+export const slotKey = (address: Uint8Array, seq: bigint): Uint8Array => digest("smt 2026-11-20 transaction key", concatBytes(address, little(8, seq)));
+
 /** The id of the payment that has consumed a seq of the account, or nothing if the seq was skipped without one. */
 export function provenConsumer(proof: Uint8Array, header: State, address: Uint8Array, seq: bigint): Uint8Array | undefined {
   const reader = new Reader(proof);
-  const value = readSlotProof(reader, header).valueOf(digest("smt 2026-11-20 transaction key", concatBytes(address, little(8, seq))));
+  const value = readSlotProof(reader, header).valueOf(slotKey(address, seq));
   reader.end();
   need(value, "its epoch has not consumed the seq");
   if (value.length === 1 && value[0] === 1) return undefined;

@@ -3,6 +3,7 @@ import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, concatBytes } from "@noble/hashes/utils.js";
 import { HAND_OVERS_MAX, isSigned, readHandOver, REPLICAS_MAX, shardOf, type Succession } from "./committee.js";
 import type { Address } from "./form.js";
+import { isHistoryReceipt, readHistoryReceipt } from "./history-receipt.js";
 import { addressText, digest } from "./key.js";
 import { memoized } from "./memo.js";
 import { accountOf, memoTextOf, readPayment } from "./payment.js";
@@ -59,6 +60,8 @@ const payerOf = memoized(16, (publicKey) => accountOf(publicKey));
 
 /** Throws unless the receipt shows a final payment. `own`: a signed payment whose signature is known to be valid. @internal */
 export function readReceipt(receipt: Uint8Array, authority: Authority, own?: Uint8Array): FinalPayment {
+  // An archive keeps no batches, so it proves a payment by the history.
+  if (isHistoryReceipt(receipt)) return readHistoryReceipt(receipt, authority, undefined, true);
   const { network, address_prefix, level } = authority;
   const reader = new Reader(receipt);
   need(reader.number(4) === network && reader.number(1) === level, "it is of another network");

@@ -18,6 +18,7 @@ import { refuse } from "./stand-in.js";
 const FOLDER = resolve("out/cases");
 const MODULE = `${FOLDER}/counter.wasm`;
 const SAMPLER = `${FOLDER}/sampler.wasm`;
+const ARCHIVE = `${FOLDER}/archive`;
 const SOON_MS = 30_000;
 /** The address of an object that does not exist. */
 const NOWHERE = addressText(new Uint8Array(32).fill(255, 16), "smtdev");
@@ -60,7 +61,7 @@ const meetings = new Map<string, Set<Language>>();
 let network: Awaited<ReturnType<typeof launch>>;
 let restarts = 0;
 
-const boot = async (...flags: string[]) => (network = await launch("--shards", "3", "--state", `${FOLDER}/state`, ...flags));
+const boot = async (...flags: string[]) => (network = await launch("--shards", "3", "--state", `${FOLDER}/state`, "--archive", ARCHIVE, ...flags));
 
 /** Whether all clients have come to this place. */
 function meet(language: Language, place: string): boolean {
@@ -210,6 +211,12 @@ class Client {
     "last read": () => ({ ...this.#read, isAfterChange: Number(this.#read.after) >= this.#changed }),
     distinct: (list) => new Set(list.map(({ id }: { id: string }) => id)).size,
     families: (...addresses) => new Set(addresses.map((address) => shardOf(addressBytes(address), FAMILY_TRITS))).size,
+    "archived receipt": async (id) => {
+      const file = `${FOLDER}/${id}.receipt`;
+      const make = () => command("archive", "receipt", ARCHIVE, id, "--genesis-hash", this.#values.genesis, "--out", file);
+      // It fails until the node has sealed the payment's epoch.
+      return make().then(() => ({ receipt: readFileSync(file).toString("hex") }), () => null);
+    },
     flip: (hex, place) => {
       const bytes = Buffer.from(hex, "hex");
       bytes[place < 0 ? bytes.length + place : place]! ^= 1;

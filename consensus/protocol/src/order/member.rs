@@ -170,7 +170,10 @@ impl Order {
             let is_open = header.term == self.log.cut().term && point.position > self.log.cut().end.position;
             if header.sequencer == cx.me().replica && is_open {
                 cx.lost_record("an entry of the log");
-                return;
+                // This replica no longer votes, but it still has to execute a cut that holds the entry.
+                if point.position > wanted.last {
+                    return;
+                }
             }
             // What a quorum has voted for is needed, whatever its stamp says.
             let fixed = self.log.fixed().map_or(0, |fixed| fixed.point.position);

@@ -1,8 +1,7 @@
 //! Lost stores, new keys, new rules and new budgets: what operators do, and how followers hear of their shard.
 
 use super::*;
-use crate::machine::{PACE_US, ask_for_news};
-use smt_consensus::follow;
+use crate::machine::{PACE_US, answer_follower, ask_for_news};
 use smt_consensus::replica::Voting;
 use smt_types::{Budgets, Rules};
 
@@ -200,7 +199,7 @@ impl World {
     pub(super) fn answer(&mut self, node: usize, follower: usize, message: &Message) -> Result<(), Broken> {
         let now = self.local(node);
         let (host, Message::Ask(ask)) = (&mut self.nodes[node], message) else { return Ok(()) };
-        let answers = follow::answer(&host.store, host.id.shard, now, ask);
+        let answers = answer_follower(&host.store, host.id.shard, now, ask);
         host.answers.extend(answers.into_iter().map(|answer| (follower, answer)));
         if host.flushing { Ok(()) } else { self.send_answers(node) }
     }

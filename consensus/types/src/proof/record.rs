@@ -1,16 +1,21 @@
-//! Receipts for what a shard's history records beside slots: credits, and the outcomes of operations.
+//! Receipts for what a shard's history records: credits, the outcomes of operations, and signed payments.
 //!
-//! A record's leaf in its epoch's transaction trie has the hash of the record as its key. So a path to that leaf proves all of the record.
+//! The leaf of a credit or an outcome in its epoch's transaction trie has the hash of the record as its key, and the leaf of a signed payment has
+//! the payment's id as its value. So a path to the leaf proves all of the record.
 
-use super::seq::{MAX_SEQ_PROOF_BYTES, SeqProof, SlotProofError};
+use super::seq::{Fate, MAX_SEQ_PROOF_BYTES, SeqProof, SlotProof, SlotProofError, slot_key};
+use super::state::StateParts;
 use crate::committee::MAX_REPLICAS;
 use crate::credit::Credit;
 use crate::header::{HeaderError, HeaderSignature};
 use crate::operation::{Event, MAX_ANSWER_BYTES, Outcome};
-use crate::receipt::MAX_RECEIPT_BYTES;
+use crate::receipt::{FinalPayment, MAX_RECEIPT_BYTES};
 use crate::seat::{MAX_HAND_OVERS, SeatError};
 use crate::signer::Checker;
-use crate::{Bounded, Committee, Domain, HandOver, OperationId, SnapshotHeader, Succession, hash};
+use crate::{
+    Bounded, Canonical as _, Committee, Domain, Epoch, HandOver, OperationId, SignedPayment, SnapshotHeader,
+    Succession, hash,
+};
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_trie_proof::Key;
 use std::sync::Arc;
@@ -21,13 +26,16 @@ pub const RECORD_LEAF: [u8; 1] = [2];
 /// Longest [`HistoryReceipt`], in bytes. An operation's events take less room than its answer may.
 pub const MAX_HISTORY_RECEIPT_BYTES: usize = MAX_RECEIPT_BYTES + MAX_SEQ_PROOF_BYTES + 2 * MAX_ANSWER_BYTES;
 
-/// What a cut adds to the history beside the fates of slots.
+/// What a history receipt proves.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Record {
     /// A credit that has come from another shard, that an object has sent, or that holds the cut's fees. Tag 0.
     Credit(Credit),
     /// An operation that has run. Tag 1.
     Operation(RanOperation),
+    /// A payment of one of the shard's keys. Its leaf is the fate of its slot. An archive proves payments this way, because it keeps no
+    /// batches. Tag 2.
+    Payment(SignedPayment),
 }
 
 /// What came of an operation.
@@ -43,18 +51,41 @@ pub struct RanOperation {
     pub events: Vec<Event>,
 }
 
+impl RanOperation {
+    /// What the history keeps of an outcome.
+    #[must_use]
+    pub fn new(id: OperationId, ordinal: u64, outcome: &Outcome, events: &[Event]) -> RanOperation {
+        let outcome = outcome.clone().map_err(|failure| failure.word().to_owned());
+        RanOperation { id, ordinal, outcome, events: events.to_vec() }
+    }
+}
+
 impl Record {
     /// The record of an operation.
     #[must_use]
     pub fn of_operation(id: OperationId, ordinal: u64, outcome: &Outcome, events: &[Event]) -> Record {
-        let outcome = outcome.clone().map_err(|failure| failure.word().to_owned());
-        Record::Operation(RanOperation { id, ordinal, outcome, events: events.to_vec() })
+        Record::Operation(RanOperation::new(id, ordinal, outcome, events))
     }
 
     /// The key of its leaf.
     #[must_use]
     pub fn key(&self) -> Key {
-        hash::hash_of(Domain::Record, self).0
+        match self {
+            Record::Payment(signed) => slot_key(&signed.payment.slot()),
+            Record::Credit(_) | Record::Operation(_) => hash::hash_of(Domain::Record, self).0,
+        }
+    }
+
+    /// Verifies that `path` leads to this record from the history of `parts`, which are those of the cut of `newest`.
+    ///
+    /// # Errors
+    /// [`SlotProofError`] naming the first fault.
+    pub fn check_path(&self, path: &SlotProof, parts: &StateParts, newest: Epoch) -> Result<(), SlotProofError> {
+        let wanted = match self {
+            Record::Payment(signed) => Fate::Payment(signed.payment.id()).to_bytes(),
+            Record::Credit(_) | Record::Operation(_) => RECORD_LEAF.to_vec(),
+        };
+        if path.leaf(&parts.history, newest, &self.key())? == wanted { Ok(()) } else { Err(SlotProofError::Slot) }
     }
 }
 
@@ -79,9 +110,12 @@ pub struct HistoryReceipt {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum HistoryReceiptError {
-    /// It lacks the mark, or its credit is neither from nor for the header's shard.
-    #[error("the receipt is malformed, or its credit belongs to other shards")]
+    /// It lacks the mark, or its payment or credit does not belong to the header's shard.
+    #[error("the receipt is malformed, or its record belongs to other shards")]
     Foreign,
+    /// The signature of its payment does not verify.
+    #[error("payer's signature does not verify")]
+    Payer,
     /// The hand-overs do not follow from genesis.
     #[error("a hand-over in the receipt is invalid")]
     HandOver(#[from] SeatError),
@@ -109,14 +143,38 @@ impl HistoryReceipt {
     /// [`HistoryReceiptError`] naming the first fault. Cost: a header's signatures, and as many again for each hand-over.
     pub fn verify(&self, genesis: &Committee, checker: &dyn Checker) -> Result<&Record, HistoryReceiptError> {
         let HistoryReceipt { mark, header, signatures, hand_overs, record, .. } = self;
-        let is_foreign =
-            |credit: &Credit| !header.shard.contains(&credit.payer) && !header.shard.contains(&credit.payee);
-        if *mark != Self::MARK || matches!(record, Record::Credit(credit) if is_foreign(credit)) {
+        let is_foreign = match record {
+            Record::Credit(credit) => !header.shard.contains(&credit.payer) && !header.shard.contains(&credit.payee),
+            Record::Payment(SignedPayment { payment, .. }) => {
+                payment.network != header.network || !header.shard.contains(&payment.payer.address())
+            }
+            Record::Operation(_) => false,
+        };
+        if *mark != Self::MARK || is_foreign {
             return Err(HistoryReceiptError::Foreign);
+        }
+        if let Record::Payment(SignedPayment { payment, signature }) = record
+            && !checker.check(&payment.payer, &payment.id().0, signature)
+        {
+            return Err(HistoryReceiptError::Payer);
         }
         let succession = Succession::verify(Arc::new(genesis.clone()), hand_overs.iter(), checker)?;
         header.check_quorum(signatures, succession.newest(), checker)?;
         Ok(self.check_path().map(|()| record)?)
+    }
+
+    /// The same for a receipt that has to prove a signed payment.
+    ///
+    /// # Errors
+    /// As for [`HistoryReceipt::verify`]. It is `Foreign` for any other record.
+    pub fn verify_payment(
+        &self,
+        genesis: &Committee,
+        checker: &dyn Checker,
+    ) -> Result<FinalPayment, HistoryReceiptError> {
+        let Record::Payment(signed) = self.verify(genesis, checker)? else { return Err(HistoryReceiptError::Foreign) };
+        let since = self.hand_overs.last().and_then(|last| last.header.epoch.next()).unwrap_or_default();
+        Ok(FinalPayment::archived(signed.clone(), self.proof.slot.epoch, since))
     }
 
     /// Checks only the path from the header to the record. That proves nothing unless the header is certified.
@@ -128,7 +186,6 @@ impl HistoryReceipt {
         if parts.digest() != self.header.state {
             return Err(SlotProofError::State);
         }
-        let leaf = slot.leaf(&parts.history, self.header.epoch, &self.record.key())?;
-        if leaf == RECORD_LEAF { Ok(()) } else { Err(SlotProofError::Slot) }
+        self.record.check_path(slot, parts, self.header.epoch)
     }
 }

@@ -67,8 +67,18 @@ timeouts!(
     schema::SubmitTransactions,
     schema::Faucet,
     schema::SubmitOperation,
-    schema::OutcomeQuery
+    schema::OutcomeQuery,
+    schema::EpochsQuery
 );
+
+impl Check for schema::EpochsQuery {
+    fn check(&self) -> Result<(), String> {
+        match self.epoch.0 {
+            0 => Err("epoch is 0, which is the genesis; the first cut has epoch 1".to_owned()),
+            _ => check_timeout(self.timeout_ms),
+        }
+    }
+}
 
 impl Check for schema::OutcomeQuery {
     fn check(&self) -> Result<(), String> {

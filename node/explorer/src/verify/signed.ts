@@ -3,7 +3,7 @@ import { equalBytes } from "@noble/curves/utils.js";
 import { bytesToHex, hexToBytes } from "@noble/hashes/utils.js";
 import { Certifier, type SignedHeader, whole } from "../../../../sdk/typescript/src/certifier.js";
 import { type Header, readHeader, shardOf } from "../../../../sdk/typescript/src/committee.js";
-import { readHistoryReceipt } from "../../../../sdk/typescript/src/history-receipt.js";
+import { isHistoryReceipt, readHistoryReceipt } from "../../../../sdk/typescript/src/history-receipt.js";
 import { addressBytes, addressText, type FinalPayment, Journal, type Network, SmtError } from "../../../../sdk/typescript/src/index.js";
 import { verifyReply } from "../../../../sdk/typescript/src/outcome.js";
 import { provenAccount, provenConsumer, provenEntry } from "../../../../sdk/typescript/src/proof.js";
@@ -123,15 +123,16 @@ export async function checkArrival(network: Network, { id, payer, payee }: Parti
 
 export async function checkReceipt(network: Network, id: string): Promise<Finding<FinalPayment>> {
   const receipt = await fetchReceipt("smt_getReceipt", { id });
-  const head = new Reader(bytesOf(receipt));
-  head.take(4 + 1);
+  // An archived payment has a history receipt, which has a mark in front of its header.
+  const [head, isArchived] = [new Reader(bytesOf(receipt)), isHistoryReceipt(bytesOf(receipt))];
+  head.take((isArchived ? 4 : 0) + 4 + 1);
   const [shard, committee] = [head.number(4), head.take(32)];
   need(shard < 3 ** network.level, "it is of another network");
   // A receipt brings hand-overs of its own, which must not come before the remembered ones.
   await learnHandOvers(network, shard);
-  const paid = network.verifyReceipt(receipt);
+  const paid = isArchived ? readHistoryReceipt(bytesOf(receipt), network, undefined, true) : network.verifyReceipt(receipt);
   need(paid.id === id, "it is of another payment");
-  const isOfNewest = equalBytes(committee, network.succession(shard).newest.digest);
+  const isOfNewest = isArchived ? paid.served.until === undefined : equalBytes(committee, network.succession(shard).newest.digest);
   const isOfReplaced = !isOfNewest && !(await isConfirmed(network, shard, paid).catch(() => false));
   return { value: paid, isOfReplaced };
 }

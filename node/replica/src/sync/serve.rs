@@ -90,7 +90,7 @@ impl StateServer {
                     .map_or(Answer::Gone, Answer::Parcels)
             }
             // Answered elsewhere from the store.
-            Ask::Follow(_) => Answer::Gone,
+            Ask::Follow(_) | Ask::Cuts(_) | Ask::Segment(..) => Answer::Gone,
         }
     }
 

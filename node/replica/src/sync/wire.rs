@@ -1,10 +1,12 @@
 //! The requests and answers of state sync, as canonical bytes after a marker byte.
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use smt_archive::Span;
 use smt_gossip::{Bytes, RESPONSE_BYTES_MAX};
 use smt_ledger::snapshot::{Head, Outbox, StateChunk, Tree};
 use smt_trie::{KeyPath, PATH_BYTES};
 use smt_types::credit::Stretch;
+use smt_types::header::CertifiedHeader;
 use smt_types::limits::MAX_SOURCES;
 use smt_types::message::{self, Message};
 use smt_types::{Bounded, Canonical, Epoch, ShardAddress};
@@ -32,6 +34,22 @@ pub enum Ask {
     Follow(message::Ask),
     /// The last of the credits to a shard from the first number up to the second. Answer: `Parcels`.
     Parcels(ShardAddress, u64, u64),
+    /// The decided cuts from a position on. The replica waits a while if it has none yet. Answer: `Cuts`.
+    Cuts(Position),
+    /// A segment of the archive with the newest epochs of this span that you have. With an offset: the rest of one. Answer: `Segment`.
+    Segment(Span, Option<u64>),
+}
+
+/// A position in the stream of cuts: an epoch, and the number of its messages that have been received.
+pub type Position = (Epoch, u32);
+
+/// The messages of one cut, or some of them if the cut is larger than an answer.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct CutPart {
+    /// In the order of [`follow::cut`](smt_consensus::follow::cut).
+    pub messages: Vec<Message>,
+    /// Whether the cut ends with them.
+    pub is_last: bool,
 }
 
 /// A replica's progress and what it offers.
@@ -62,6 +80,10 @@ pub enum Answer {
     Gone,
     /// To `Parcels`.
     Parcels(Stretch),
+    /// To `Cuts`: consecutive cuts, and the newest header if there are more.
+    Cuts(Vec<CutPart>, Option<Box<CertifiedHeader>>),
+    /// To `Segment`: its next bytes without the checksum, and what to request next unless they are the last.
+    Segment(Vec<u8>, Option<(Span, u64)>),
 }
 
 impl Ask {

@@ -1,17 +1,18 @@
 //! Answers questions about the accounts of this shard: their balances, their histories, and the payments that were credited to them.
 
 use crate::context;
-use crate::node::{self, Node, reading, store_error};
+use crate::node::{Node, reading};
 use crate::proofs::store::ProofStore;
 use smt_api::convert::address_text;
 use smt_api::error::{ErrorKind, RpcError};
-use smt_api::schema::{self, Direction};
+use smt_api::schema;
 use smt_api::stage::Stage;
-use smt_api::wire::{Decimal, HexBytes};
+use smt_api::wire::Decimal;
 use smt_consensus::{Ledger as _, Reader as _, stored};
-use smt_replica::history::{HistoryEntry, HistoryReader};
+use smt_replica::history::HistoryReader;
 use smt_replica::watches::{Progress, Reached};
-use smt_store::{Column, KeyRange, Order};
+use smt_store::Column;
+use smt_types::proof::Record;
 use smt_types::{Amount, Epoch, PaymentId, Seq, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -75,92 +76,6 @@ impl Accounts {
         })
     }
 
-    pub(crate) async fn get_account_history(
-        &self,
-        params: schema::AccountHistory,
-    ) -> Result<schema::History, RpcError> {
-        let address = self.node.address(&params.address)?;
-        self.check_histories()?;
-        // Rows of a later cut may be written in part, and a client that follows the account would skip the others.
-        let indexed = self.until_indexed().await?;
-        let later = stored::paid_key(&address, Epoch(indexed.0.saturating_add(1)), Seq(0));
-        // The last key that this cut can have.
-        let end = stored::received_key(&address, indexed, u64::MAX);
-        let limit = usize::try_from(params.page_size()).unwrap_or(100);
-        let cursor = |name: &str, text: &str| {
-            let key = hex::decode(text).ok().filter(|key| key.starts_with(&address.0));
-            key.and_then(|key| Some((stored::read_history_key(&key)?.0, key))).ok_or_else(|| {
-                RpcError::new(ErrorKind::InvalidParams, format!("`{name}` is no cursor of this account's history"))
-            })
-        };
-        let before = params.before.as_deref().map(|text| cursor("before", text)).transpose()?;
-        let after = params.after.as_deref().filter(|text| !text.is_empty());
-        let after = after.map(|text| cursor("after", text)).transpose()?;
-        let (pruned, mut range) = (self.first_listed(), KeyRange::prefix(&address.0).before(&later));
-        if let Some((epoch, key)) = &before {
-            if *epoch < pruned {
-                return Err(node::pruned("older payments were deleted here", pruned));
-            }
-            range = range.before(key);
-        }
-        if let Some((epoch, key)) = &after {
-            // No honest node is so far ahead of one that is not behind. Without an error, the client would wait for ever.
-            let lead_ms = epoch.0.saturating_sub(indexed.0).saturating_mul(self.node.view.genesis.epoch_ms.into());
-            if epoch.0 > indexed.0.saturating_add(10) && lead_ms > 60_000 {
-                return Err(RpcError::new(
-                    ErrorKind::InvalidParams,
-                    "`after` is a cursor of an epoch that has not come",
-                ));
-            }
-            range = range.after(key);
-        }
-        let order = if params.after.is_some() { Order::Ascending } else { Order::Descending };
-        let scan = || self.node.handle.store().scan(Column::History, &range, order, limit);
-        let rows = tokio::task::block_in_place(scan).map_err(store_error)?;
-        let hrp = self.node.view.hrp();
-        let committed = self.node.committed();
-        let mut reader = HistoryReader::new(&committed);
-        let proven = self.proofs.proven_epoch();
-        let stage = |row: &HistoryEntry| match row.out {
-            _ if proven >= Some(row.epoch) => Stage::Proven,
-            true => Stage::Snapshotted,
-            false => Stage::Credited,
-        };
-        let read = || rows.iter().filter_map(|(key, value)| Some((key, reader.entry(key, value)?))).collect();
-        let entries: Vec<(&Vec<u8>, HistoryEntry)> = tokio::task::block_in_place(read);
-        // Some may have been deleted while they were read.
-        let (pruned, first_kept) = (self.first_listed(), self.first_complete());
-        if after.as_ref().is_some_and(|(epoch, _)| *epoch < first_kept) {
-            return Err(node::pruned("payments after this cursor may have been deleted here", first_kept));
-        }
-        let is_kept = |key: &[u8]| stored::read_history_key(key).is_some_and(|(epoch, _, _)| epoch >= pruned);
-        let last = rows.last().filter(|_| rows.len() == limit).map(|(key, _)| key);
-        let next = match order {
-            Order::Descending => last.filter(|key| is_kept(key)),
-            // The cursor may come from a node that is ahead of this one.
-            Order::Ascending => last.or(Some(&end)).max(after.as_ref().map(|(_, key)| key)),
-        };
-        let next = next.map(hex::encode);
-        let fee = self.node.view.genesis.limits.prices.map(|prices| Decimal(prices.fee.0));
-        let entries = entries.into_iter().filter(|(key, _)| is_kept(key)).map(|(key, row)| schema::HistoryEntry {
-            id: row.id.into(),
-            direction: if row.out { Direction::Out } else { Direction::In },
-            counterparty: address_text(&row.counterparty, hrp),
-            amount: Decimal(row.amount.0),
-            fee: fee.filter(|_| row.out && !row.returned),
-            seq: Decimal(row.seq.0),
-            stage: stage(&row),
-            memo: HexBytes(row.memo),
-            returned: row.returned.then_some(true),
-            refusal: row.refusal.map(|(kind, text)| schema::Refusal { kind, text }),
-            collected: row.collected.then_some(true),
-            epoch: Some(Decimal(row.epoch.0)),
-            cursor: hex::encode(key),
-        });
-        let first_epoch = Some(first_kept).filter(|first| first.0 > 0).map(|first| Decimal(first.0));
-        Ok(schema::History { entries: entries.collect(), next, first_epoch })
-    }
-
     /// Fails on a node whose operator has turned account histories off.
     pub(super) fn check_histories(&self) -> Result<(), RpcError> {
         let text = "this node keeps no account histories (`account_histories` is false), and has found no replica of the shard that \
@@ -168,14 +83,9 @@ impl Accounts {
         if self.node.handle.has_histories { Ok(()) } else { Err(RpcError::new(ErrorKind::NotAvailable, text)) }
     }
 
-    /// The first epoch whose payments appear in histories.
-    fn first_listed(&self) -> Epoch {
-        self.node.pruned().max(stored::histories_since(&self.node.committed()))
-    }
-
-    /// The first epoch from which on histories have no gaps.
-    pub(super) fn first_complete(&self) -> Epoch {
-        self.node.first_kept().max(self.first_listed())
+    /// The first epoch from which on the store's rows of histories have no gaps.
+    pub(super) fn first_in_store(&self) -> Epoch {
+        self.node.first_in_store().max(stored::histories_since(&self.node.committed()))
     }
 
     /// The payment at an old slot, from the payer's history; `None` if that was deleted.
@@ -220,7 +130,7 @@ impl Accounts {
     }
 
     /// Waits until the histories include all decided cuts: a fraction of a second at most. Returns the newest cut that they include.
-    async fn until_indexed(&self) -> Result<Epoch, RpcError> {
+    pub(super) async fn until_indexed(&self) -> Result<Epoch, RpcError> {
         let ask = || self.node.ask(|replica, _| (replica.decided(), replica.indexed()));
         let (decided, mut indexed) = ask().await?;
         while indexed < decided {
@@ -230,9 +140,13 @@ impl Accounts {
         Ok(indexed)
     }
 
-    /// The epoch whose cut credited a payment from another shard, if any.
+    /// The epoch whose cut credited a payment from another shard, if any. It also searches the archive.
     pub(crate) async fn credited_epoch(&self, id: &PaymentId) -> Option<Epoch> {
-        self.credited_epochs(BTreeSet::from([*id])).await.remove(id)
+        if let Some(epoch) = self.credited_epochs(BTreeSet::from([*id])).await.remove(id) {
+            return Some(epoch);
+        }
+        let (epoch, record) = self.node.archived(id.0).await.ok()??;
+        matches!(record, Record::Credit(_)).then_some(epoch)
     }
 
     /// The epochs whose cuts credited payments from other shards. Payments without a credit are left out.

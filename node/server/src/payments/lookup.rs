@@ -15,6 +15,7 @@ use smt_api::wire::{Decimal, Hex32, HexBytes};
 use smt_consensus::{Reject, stored};
 use smt_ledger::history::{SeqProof, StoredHistory};
 use smt_replica::peers::forwarded::CREDITED;
+use smt_types::proof::Record;
 use smt_types::{Canonical as _, Digest, Epoch, PaymentId, SignedPayment, Slot};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -125,7 +126,9 @@ impl Lookup {
         let asked = self.node.ask(move |replica, disk| replica.joined(disk, &id).or_else(|| stored::void(disk, &id)));
         let Some((batch, index, taken)) = asked.await? else {
             // Either the payment is known, or this returns the proper error.
-            self.transaction(&id).await?;
+            if self.transaction(&id).await?.epoch.is_some_and(|epoch| epoch.0 < self.node.first_in_store().0) {
+                return Err(no_seq_proof());
+            }
             return Err(RpcError::new(ErrorKind::NotYet, "no cut has settled the payment's slot yet"));
         };
         let batch = tokio::task::block_in_place(|| stored::batch(&self.node.committed(), &batch));
@@ -140,7 +143,7 @@ impl Lookup {
         let prove = || {
             let reader = self.node.committed();
             let history = StoredHistory::new(&reader, header.epoch);
-            let proof = SeqProof { parts, slot: self.paths.transactions_of(taken)?.prove(&slot, &history).ok()? };
+            let proof = SeqProof { parts, slot: self.paths.transactions_of(taken)?.1.prove(&slot, &history).ok()? };
             // Rows may be missing if this node has not executed the epoch itself.
             proof.verify(header, &slot).is_ok().then_some(proof)
         };
@@ -163,10 +166,40 @@ impl Lookup {
         Ok(found)
     }
 
-    /// Looks up one payment of this shard.
+    /// Looks up one payment of this shard, also in the archive.
     pub(crate) async fn transaction(&self, id: &PaymentId) -> Result<schema::Transaction, RpcError> {
         let found = self.transactions(&[*id]).await?.into_iter().next().flatten();
-        found.ok_or_else(|| self.node.unknown(id))
+        if let Some(found) = found {
+            return Ok(found);
+        }
+        let Some((epoch, Record::Payment(signed))) = self.node.archived(id.0).await? else {
+            return Err(self.node.unknown(id));
+        };
+        let stage = if self.proofs.proven_epoch() >= Some(epoch) { Stage::Proven } else { Stage::Snapshotted };
+        Ok(self.describe(id, &signed, stage, Some(epoch)))
+    }
+
+    /// The record of a payment without a batch. `joined` is the epoch of the cut that has decided its slot.
+    fn describe(
+        &self,
+        id: &PaymentId,
+        signed: &SignedPayment,
+        stage: Stage,
+        joined: Option<Epoch>,
+    ) -> schema::Transaction {
+        let (level, payment, epoch) = (self.node.level(), &signed.payment, joined.map(|epoch| Decimal(epoch.0)));
+        let is_credited = self.node.is_in(payment.payee.shard(level)) && stage != Stage::Void;
+        schema::Transaction {
+            id: (*id).into(),
+            payment: convert::payment_fields(signed, self.node.view.hrp()),
+            stage,
+            shard: payment.payer.address().shard(level).into(),
+            payee_shard: payment.payee.shard(level).into(),
+            reason: None,
+            batch: None,
+            epoch,
+            credited_epoch: epoch.filter(|_| is_credited),
+        }
     }
 
     /// Looks up payments of this shard. Returns them in the order of `ids`, `None` for unknown ones.
@@ -267,19 +300,11 @@ impl Lookup {
         let of_receipt =
             || record.filter(|_| is_final).and_then(|(_, index, record)| record.final_epoch(index, quorum));
         let epoch = joined.or_else(of_receipt);
-        let level = self.node.level();
-        let payment = &signed.payment;
-        let local_payee = payment.payee.shard(level) == self.node.id().shard;
         Some(schema::Transaction {
-            id: (*id).into(),
-            payment: convert::payment_fields(&signed, self.node.view.hrp()),
-            stage,
-            shard: payment.payer.address().shard(level).into(),
-            payee_shard: payment.payee.shard(level).into(),
             reason: reason.map(|kind| kind.word().to_owned()),
             batch,
             epoch: epoch.map(|epoch| Decimal(epoch.0)),
-            credited_epoch: joined.filter(|_| local_payee && !is_void).map(|epoch| Decimal(epoch.0)),
+            ..self.describe(id, &signed, stage, joined)
         })
     }
 }

@@ -12,6 +12,7 @@ use smt_api::wire::HexBytes;
 use smt_consensus::stored;
 use smt_consensus::timeouts::Wait;
 use smt_replica::peers::forwarded::RECEIPTS;
+use smt_types::proof::Record;
 use smt_types::receipt::{MAX_RECEIPT_BYTES, Receipt};
 use smt_types::{Bounded, Canonical, Digest, Epoch, PaymentId, Slot};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -144,9 +145,12 @@ impl Receipts {
         Some(Receipt { hand_overs: Bounded::truncated(hand_overs), ..receipt.clone() })
     }
 
-    /// The receipt of one payment for a client, from this or another replica of the shard.
+    /// The receipt of one payment for a client: from the archive if it is that old, and else from this or another replica of the shard.
     pub(crate) async fn get_receipt(&self, params: ById) -> Result<ReceiptReply, RpcError> {
-        let id = params.id.into();
+        let id: PaymentId = params.id.into();
+        if let Some(receipt) = self.node.archived_receipt(id.0, |record| matches!(record, Record::Payment(_))).await? {
+            return Ok(ReceiptReply { receipt: HexBytes(receipt.to_bytes()) });
+        }
         let receipts = self.receipts_here_or_near(&[Wanted { id, slot: None }]).await;
         let receipt = receipts.into_iter().next().unwrap_or_else(|| Err(self.node.unknown(&id)))?;
         Ok(ReceiptReply { receipt: HexBytes(self.for_client(&receipt).ok_or_else(|| not_yet(&id))?.to_bytes()) })

@@ -9,7 +9,7 @@ use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::wire::HexBytes;
 use smt_consensus::stored;
-use smt_ledger::history::{SeqProof, StoredHistory, Transactions};
+use smt_ledger::history::{Body, SeqProof, StoredHistory};
 use smt_store::disk::Committed;
 use smt_types::log::position_of;
 use smt_types::proof::{HistoryReceipt, Record};
@@ -54,12 +54,7 @@ impl Records {
                 let text = "no cut has a credit with this id, and a closed network gives no receipts for operations";
                 return Err(RpcError::new(ErrorKind::NotYet, text));
             }
-            None => {
-                let unknown =
-                    || RpcError::new(ErrorKind::NotYet, format!("no cut has a record with this id{}", self.caveat()));
-                let (epoch, record) = self.operation(OperationId(Digest(params.id.0))).ok_or_else(unknown)?;
-                self.prove(epoch, |_| Some(record)).await?
-            }
+            None => self.prove_operation(Digest(params.id.0)).await?,
         };
         Ok(schema::ReceiptReply { receipt: HexBytes(receipt.to_bytes()) })
     }
@@ -92,15 +87,30 @@ impl Records {
         Some((epoch, Record::of_operation(id, ordinal, &outcome, &stored::notes(&reader, &id).events)))
     }
 
-    async fn prove_credit(&self, id: PaymentId, epoch: Epoch) -> Result<HistoryReceipt, RpcError> {
-        self.prove(epoch, move |transactions| transactions.credit(&id).cloned().map(Record::Credit)).await
+    async fn prove_operation(&self, id: Digest) -> Result<HistoryReceipt, RpcError> {
+        if let Some(archived) = self.node.archived_receipt(id, |record| matches!(record, Record::Operation(_))).await? {
+            return Ok(archived);
+        }
+        let unknown = || RpcError::new(ErrorKind::NotYet, format!("no cut has a record with this id{}", self.caveat()));
+        let (epoch, record) = self.operation(OperationId(id)).ok_or_else(unknown)?;
+        self.prove(epoch, |_| Some(record)).await
     }
 
-    /// Proves the record that `find` takes from the transactions of an epoch, with the newest certified header.
+    async fn prove_credit(&self, id: PaymentId, epoch: Epoch) -> Result<HistoryReceipt, RpcError> {
+        if let Some(archived) = self.node.archived_receipt(id.0, |record| matches!(record, Record::Credit(_))).await? {
+            return Ok(archived);
+        }
+        self.prove(epoch, move |body| {
+            body.credits.iter().rfind(|credit| credit.payment == id).cloned().map(Record::Credit)
+        })
+        .await
+    }
+
+    /// Proves the record that `find` takes from the body of an epoch, with the newest certified header.
     async fn prove(
         &self,
         epoch: Epoch,
-        find: impl FnOnce(&Transactions) -> Option<Record> + Send + 'static,
+        find: impl FnOnce(&Body) -> Option<Record> + Send + 'static,
     ) -> Result<HistoryReceipt, RpcError> {
         let (certified, parts) = self.node.at_certified(|replica| Some(replica.ledger().parts())).await?;
         let (header, signatures) = (certified.header, certified.signatures);
@@ -110,8 +120,8 @@ impl Records {
         let (paths, handle) = (self.paths.clone(), self.node.handle.clone());
         // Reading an epoch may take a tenth of a second.
         let prove = move || {
-            let (transactions, reader) = (paths.transactions_of(epoch)?, Committed(handle.store()));
-            let record = find(&transactions)?;
+            let ((body, transactions), reader) = (&*paths.transactions_of(epoch)?, Committed(handle.store()));
+            let record = find(body)?;
             let slot = transactions.prove_leaf(&record.key(), &StoredHistory::new(&reader, header.epoch)).ok()?;
             let (mark, proof) = (HistoryReceipt::MARK, SeqProof { parts, slot });
             let receipt = HistoryReceipt { mark, header, signatures, hand_overs, proof, record };

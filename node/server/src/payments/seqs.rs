@@ -51,7 +51,7 @@ impl Lookup {
             return Err(RpcError::new(ErrorKind::NotYet, text));
         }
         self.accounts.check_histories()?;
-        match (tokio::task::block_in_place(|| self.voided_in(&first)), self.accounts.first_complete()) {
+        match (tokio::task::block_in_place(|| self.voided_in(&first)), self.accounts.first_in_store()) {
             (Some(epoch), _) => Ok(PayerReceipts { void: Some(self.prove_slot(first, epoch).await?), ..page }),
             (None, Epoch(0)) => Err(RpcError::new(ErrorKind::NotYet, text)),
             (None, first_kept) => Err(node::pruned(&text, first_kept)),

@@ -150,7 +150,7 @@ impl Gateway {
                     slot.seq
                 );
                 let details = std::mem::take(&mut error.details);
-                *error = node::pruned(&text, self.accounts.first_complete());
+                *error = node::pruned(&text, self.accounts.first_in_store());
                 error.details.extend(details);
             }
         }

@@ -1,16 +1,16 @@
-//! Serves other nodes' requests for the shard's state.
+//! Serves other nodes' requests for the shard's state, its cuts and its archive.
 
 use smt_base::clock::Clock;
-use smt_consensus::follow;
+use smt_consensus::{follow, stored};
 use smt_gossip::Bytes;
-use smt_replica::ReplicaHandle;
 use smt_replica::ingress::Forwarded;
 use smt_replica::job::Job;
 use smt_replica::sync::{Answer, Ask};
+use smt_replica::{ReplicaHandle, stream};
 use smt_store::disk::Committed;
-use smt_types::Canonical as _;
+use smt_types::{Canonical as _, Epoch};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::sync::{Semaphore, oneshot};
 use tokio::task::block_in_place;
 use tracing::debug;
@@ -24,7 +24,8 @@ const FOR_GUESTS_MAX: usize = 4;
 /// Maximum number of open requests of other peers: more than the swarm lets all of them have.
 const GUESTS_WAITING_MAX: usize = 1024;
 
-/// Rest after a chunk for another peer. The core's thread reads chunks, and strangers must not keep it from payments.
+/// The shortest rest after a chunk or a segment for another peer. It is at least as long as the work was, so that strangers cannot keep the
+/// core's thread from payments, or take a whole processor.
 const GUEST_CHUNK_REST: Duration = Duration::from_millis(8);
 
 /// Limits the work for requests. Those of other peers wait in line, so that strangers can slow a follower down but not lock it out.
@@ -33,13 +34,16 @@ pub(crate) struct Turns {
     waiting: Arc<Semaphore>,
     guests: Arc<Semaphore>,
     guest_chunks: Arc<Semaphore>,
+    /// One segment is made at a time, whoever asks.
+    segments: Arc<Semaphore>,
 }
 
 impl Default for Turns {
     fn default() -> Turns {
-        let [replicas, waiting, guests, guest_chunks] =
-            [FOR_REPLICAS_MAX, GUESTS_WAITING_MAX, FOR_GUESTS_MAX, 1].map(|permits| Arc::new(Semaphore::new(permits)));
-        Turns { replicas, waiting, guests, guest_chunks }
+        let [replicas, waiting, guests, guest_chunks, segments] =
+            [FOR_REPLICAS_MAX, GUESTS_WAITING_MAX, FOR_GUESTS_MAX, 1, 1]
+                .map(|permits| Arc::new(Semaphore::new(permits)));
+        Turns { replicas, waiting, guests, guest_chunks, segments }
     }
 }
 
@@ -48,16 +52,23 @@ impl Turns {
     pub(crate) fn answer(&self, handle: Arc<ReplicaHandle>, clock: Clock, ask: Ask, request: Forwarded) {
         let Forwarded { reply, is_guest, .. } = request;
         let (places, line, rest) = match (is_guest, &ask) {
+            (false, Ask::Segment(..)) => (&self.replicas, Some(self.segments.clone()), None),
             (false, _) => (&self.replicas, None, None),
+            (true, Ask::Segment(..)) => (&self.waiting, Some(self.segments.clone()), Some(GUEST_CHUNK_REST)),
             (true, Ask::Chunk(..)) => (&self.waiting, Some(self.guest_chunks.clone()), Some(GUEST_CHUNK_REST)),
             (true, _) => (&self.waiting, Some(self.guests.clone()), None),
         };
         let Ok(place) = places.clone().try_acquire_owned() else { return };
         tokio::spawn(async move {
+            if let Ask::Cuts((epoch, _)) = ask {
+                // A request that is held takes no turn.
+                drop(tokio::time::timeout(stream::HOLD, until_certified(&handle, epoch)).await);
+            }
             let _turn = match line {
                 Some(line) => line.acquire_owned().await.ok(),
                 None => None,
             };
+            let began = Instant::now();
             if let Some(answer) = answer(&handle, clock, ask).await
                 && let Err(error) = reply.send(Bytes::from(answer.to_bytes()))
             {
@@ -65,19 +76,36 @@ impl Turns {
             }
             drop((place, handle));
             if let Some(rest) = rest {
-                tokio::time::sleep(rest).await;
+                tokio::time::sleep(rest.max(began.elapsed())).await;
             }
         });
     }
 }
 
-/// Followers' queries are answered from committed records alone. `None` if the core does not answer.
-async fn answer(handle: &ReplicaHandle, clock: Clock, ask: Ask) -> Option<Answer> {
-    if let Ask::Follow(ask) = &ask {
-        let (reader, here) = (Committed(handle.store()), handle.node().shard);
-        return Some(Answer::Messages(block_in_place(|| follow::answer(&reader, here, clock.now(), ask))));
+/// Ends when the header of `epoch` is certified, or a later cut is decided.
+async fn until_certified(handle: &ReplicaHandle, epoch: Epoch) {
+    let mut headers = handle.events.headers();
+    let is_certified = || stored::header(&Committed(handle.store()), handle.node().shard, epoch).is_some();
+    while handle.status().epoch <= epoch.0 && !is_certified() {
+        // Any header is a reason to look again, and so is having missed some.
+        drop(headers.recv().await);
     }
-    let (sender, answered) = oneshot::channel();
-    handle.push(Job::Sync(ask, sender)).await.ok()?;
-    answered.await.ok()
+}
+
+/// Only the state needs the core's thread. `None` if that does not answer.
+async fn answer(handle: &ReplicaHandle, clock: Clock, ask: Ask) -> Option<Answer> {
+    let (reader, here) = (Committed(handle.store()), handle.node().shard);
+    match ask {
+        Ask::Follow(ask) => Some(Answer::Messages(block_in_place(|| follow::answer(&reader, here, clock.now(), &ask)))),
+        Ask::Cuts(from) => Some(block_in_place(|| stream::answer(&reader, here, Epoch(handle.status().epoch), from))),
+        Ask::Segment(span, offset) => Some(
+            block_in_place(|| handle.past.serve(span, offset))
+                .map_or(Answer::Gone, |(bytes, rest)| Answer::Segment(bytes, rest)),
+        ),
+        ask => {
+            let (sender, answered) = oneshot::channel();
+            handle.push(Job::Sync(ask, sender)).await.ok()?;
+            answered.await.ok()
+        }
+    }
 }

@@ -3,12 +3,12 @@
 use super::store::ProofStore;
 use crate::convert;
 use crate::lock;
-use crate::node::Node;
+use crate::node::{self, Node};
 use smt_api::error::{ErrorKind, RpcError};
 use smt_api::schema;
 use smt_api::wire::{AddressText, Decimal, HexBytes};
 use smt_consensus::stored;
-use smt_ledger::history::{StoredHistory, Transactions};
+use smt_ledger::history::{Body, StoredHistory, Transactions};
 use smt_ledger::{CutTrie, light};
 use smt_proofs::Top;
 use smt_types::header::CertifiedHeader;
@@ -42,7 +42,7 @@ pub(crate) struct Paths {
     store: Arc<ProofStore>,
     /// The shard's accounts in the proven cut, with its epoch.
     accounts: Mutex<Option<(Epoch, Arc<CutTrie>)>>,
-    transactions: Mutex<Option<Arc<Transactions>>>,
+    transactions: Mutex<Option<Arc<(Body, Transactions)>>>,
 }
 
 impl Paths {
@@ -109,6 +109,10 @@ impl Paths {
         let (file, place, proven) = (self.store.proof_file(&top)?, place(&top), top.header.epoch);
         let asked = self.node.ask(move |replica, disk| (replica.joined(disk, &id), replica.ledger().parts_at(proven)));
         let (joined, parts) = asked.await?;
+        if joined.is_none() && self.node.handle.past.may_have(&id.0) {
+            let text = "this payment is only in the archive, which proves it with `smt_getReceipt`";
+            return Err(node::pruned(text, self.node.first_in_store()));
+        }
         let (batch, index, epoch) = joined
             .filter(|(_, _, epoch)| *epoch <= proven)
             .ok_or_else(|| not_yet("no proof covers the payment yet"))?;
@@ -119,7 +123,7 @@ impl Paths {
             let reader = self.node.committed();
             let (batch, _) = stored::batch(&reader, &batch)?;
             let payment = batch.payments.get(usize::from(index))?;
-            let transactions = self.transactions_of(epoch)?;
+            let (_, transactions) = &*self.transactions_of(epoch)?;
             let proof = transactions.prove(&payment.payment.slot(), &StoredHistory::new(&reader, proven)).ok()?;
             let path = light::payment(&place, &parts, payment, &proof)?;
             // Rows may be missing if this node has not executed the epoch itself.
@@ -130,14 +134,15 @@ impl Paths {
         Ok(schema::PaymentProof { epoch: Decimal(epoch.0), light: HexBytes([file, path].concat()) })
     }
 
-    /// The transactions of an epoch. The last result is cached, since a caller may ask for several payments of an
+    /// The body of an epoch with its transaction trie. The last result is cached, since a caller may ask for several payments of an
     /// epoch. One epoch is read at a time, because that takes up to a tenth of a second.
-    pub(crate) fn transactions_of(&self, epoch: Epoch) -> Option<Arc<Transactions>> {
+    pub(crate) fn transactions_of(&self, epoch: Epoch) -> Option<Arc<(Body, Transactions)>> {
         let mut last = lock(&self.transactions);
-        if let Some(kept) = last.as_ref().filter(|kept| kept.epoch() == epoch) {
+        if let Some(kept) = last.as_ref().filter(|kept| kept.1.epoch() == epoch) {
             return Some(kept.clone());
         }
-        let found = Arc::new(Transactions::stored(epoch, &self.node.committed())?);
+        let body = Body::stored(epoch, &self.node.committed())?;
+        let found = body.transactions(epoch).map(|transactions| Arc::new((body, transactions)))?;
         *last = Some(found.clone());
         Some(found)
     }

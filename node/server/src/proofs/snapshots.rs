@@ -342,7 +342,7 @@ impl Snapshots {
         let shard = self.node.shard(&params.shard)?;
         let is_own = shard == self.node.id().shard;
         let newest = self.node.handle.status().epoch;
-        let first = self.node.first_kept().max(stored::thinned(&self.node.committed()));
+        let first = self.node.first_in_store().max(stored::thinned(&self.node.committed()));
         let certified = match (&params.epoch, &params.round) {
             (Some(epoch), _) => self.node.certified(shard, Epoch(epoch.0)),
             (None, Some(round)) => self.snapshot_of_round(shard, round.0),

@@ -146,6 +146,14 @@ impl Redact for schema::Replayed {
     }
 }
 
+impl Redact for schema::EpochRows {
+    /// A page without the operations of other owners would look complete, so nobody gets one.
+    fn redact(&mut self, _: &Node) -> Result<(), RpcError> {
+        let text = "this network is closed, so only its operators may see everything: they export it with `smt-node archive export`";
+        Err(RpcError::new(ErrorKind::AccessDenied, text))
+    }
+}
+
 impl Redact for schema::ObjectState {
     fn redact(&mut self, _: &Node) -> Result<(), RpcError> {
         Ok(())

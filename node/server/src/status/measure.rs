@@ -36,6 +36,7 @@ pub(crate) async fn measure(node: &Node, signs: Signs) -> Sample {
         store_bytes: store.table_bytes(),
         cache_bytes: store.cache_bytes(),
         first_epoch: node.first_kept().0,
+        archive: node.handle.past.progress(),
         disk_free_bytes: signs.disk_free_bytes,
         swarm: node.handle.swarm().stats(),
         peers: measure_peers(node),

@@ -4,7 +4,7 @@
 
 use smt_consensus::prune::{Horizon, Pruner, Retention, Written};
 use smt_consensus::stored;
-use smt_replica::ReplicaHandle;
+use smt_replica::{ReplicaHandle, archiver};
 use smt_store::disk::Disk;
 use smt_store::{Durability, Reclaimer, StoreError};
 use smt_types::{Epoch, ShardAddress};
@@ -51,7 +51,8 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
         written.add(decided, counted.saturating_sub(before));
         let retained = retention.epochs(written, decided);
         let horizon = block_in_place(|| Horizon::new(&disk, node.shard, decided, retained));
-        let horizon = sparing(horizon, node.shard, handle.pulse().needed_from);
+        let unsealed = block_in_place(|| archiver::first_needed(&handle.past)).filter(|first| *first < horizon.whole);
+        let horizon = sparing(horizon, node.shard, handle.pulse().needed_from.into_iter().chain(unsealed).min());
         if retained > 0 && round.is_multiple_of(STORED_ROUNDS) {
             disk.push([written.write()]);
         } else if round == 0 && Written::is_stored(&disk) {
@@ -72,7 +73,7 @@ async fn prune(handle: &ReplicaHandle, retention: Retention) -> Result<(), Store
     Ok(())
 }
 
-/// The horizon, but not beyond a cut that other nodes have fetched here: they need all later epochs to catch up.
+/// The horizon, but not beyond a cut that is still needed: by the archive, or by nodes that have fetched its state and have to catch up from it.
 fn sparing(mut horizon: Horizon, here: ShardAddress, needed_from: Option<Epoch>) -> Horizon {
     if let Some(needed_from) = needed_from {
         for first in [&mut horizon.epoch, &mut horizon.whole].into_iter().chain(horizon.headers.get_mut(&here)) {

@@ -38,7 +38,13 @@ pub(super) fn receipt(context: &Context, flags: &FetchReceipt) -> Result<Report,
         }
         return write_out(flags.out.as_deref(), &bytes, report);
     }
-    let bytes = context.remote.call::<GetReceipt>(&ById { id: id.into() })?.receipt.0;
+    let reply = context.remote.call::<GetReceipt>(&ById { id: id.into() }).map_err(|mut failure| {
+        if matches!(failure.kind.as_str(), "unknown_transaction" | "pruned") {
+            failure.message.push_str(". For an operation, or a payment of an object, add --at OBJECT");
+        }
+        failure
+    });
+    let bytes = reply?.receipt.0;
     let (_, shown) = network.verify(&bytes).map_err(IntoFailure::into_failure)?;
     if shown.id() != id {
         return Err(confused(format!("payment {}", shown.id())));
@@ -137,6 +143,10 @@ fn verified_record(network: &smt_client::Network, bytes: &[u8]) -> Result<(Repor
     let (id, (mut text, mut json)) = match &record {
         Record::Credit(credit) => (credit.payment.0, credit_report(network.prefix(), credit, shard)),
         Record::Operation(ran) => (ran.id.0, operation_report(network.prefix(), ran)),
+        Record::Payment(signed) => {
+            let (_, shown) = network.verify(bytes).map_err(IntoFailure::into_failure)?;
+            return Ok((verified(network.genesis(), network.hash(), &shown, bytes), (signed.payment.id().0, shard)));
+        }
     };
     text.push(format!("in epoch {epoch} of shard {shard}; signed in epoch {}", receipt.header.epoch));
     text.extend([format!("id {id}"), format!("network {}, genesis {}", network.number(), network.hash())]);

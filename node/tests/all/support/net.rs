@@ -578,8 +578,15 @@ impl Local {
         let host = Ipv4Addr::LOCALHOST.into();
         let (rpc, disk_reserve_mib) = (RpcConfig::default(), smt_replica::disk_space::DISK_RESERVE_MIB);
         let rpc_port = reserve_ports(shards * u16::from(replicas));
-        let options =
-            DevOptions { host, rpc_port, next_port: true, rpc, retention: Default::default(), disk_reserve_mib };
+        let options = DevOptions {
+            host,
+            rpc_port,
+            next_port: true,
+            rpc,
+            retention: Default::default(),
+            archive: None,
+            disk_reserve_mib,
+        };
         let state = StateDir::prepare(None, &shape, false, false).expect("a temporary directory can be made");
         let network = runtime.block_on(async {
             let network = DevNetwork::start(options, state).await.expect("the network starts");

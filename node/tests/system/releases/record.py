@@ -77,7 +77,8 @@ class Recording:
         made = home.run(f"genesis --out net --seed 1 --public-limits --fee 1 --unit-price 100 --host {home.host} --base-port 19400 {accounts}")
         self.facts["genesis"] = re.search("[0-9a-f]{64}", made)[0]
         for index, keys in enumerate(sorted(home.folder.glob("net/keys/?-?.key"))):
-            home.configure(keys.stem, "net", 19400 + 2 * index, keys=f"net/keys/{keys.name}")
+            archive = {"archive": "archive"} if keys.stem == "0-0" else {}
+            home.configure(keys.stem, "net", 19400 + 2 * index, keys=f"net/keys/{keys.name}", **archive)
             home.run(f"init --first-start --state state/{keys.stem}")
         home.run("init --state state/follower")
         home.start("?-?")
@@ -149,6 +150,9 @@ class Recording:
             home.stop(f"{shard}-0")
         home.kill_all()
         home.run("snapshot export snapshot --genesis net/genesis.bin --state state/0-0 --keys net/keys/0-0.key")
+        pinned = f"--genesis-hash {self.facts['genesis']}"
+        home.run(f"archive statement archive {self.facts['alice']} --out statement {pinned}")
+        self.note(f"archive verify-statement statement {pinned}")
         home.write("facts.json", json.dumps(self.facts, indent=1))
 
     STEPS = [set_the_clock_back, make_keys, found_a_test_network, start_three_shards, change_a_seat, use_objects, pay_privately, pay, prove, stop]

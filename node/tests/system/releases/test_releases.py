@@ -59,6 +59,11 @@ class Release:
     def call(self, address, words):
         return self.home.ask(f"object call {address} {words} --key-file owner.key")["answer"]
 
+    def test_archive_continues_and_verifies(self):
+        pinned = f"archive --genesis-hash {self.facts['genesis']}"
+        eventually(lambda: self.assertNotRegex(self.home.run(f"archive verify {pinned}"), " to 2020-"))
+        self.assertIn(self.facts["payment"], self.home.run(f"archive export payments {pinned}"))
+
     def test_balances_histories_entries_receipts_and_proofs_are_as_recorded(self):
         for line, recorded in self.facts["answers"].items():
             with self.subTest(line):
@@ -147,6 +152,7 @@ class Release:
         for pattern, change, line in [
             ("stopped/store/VERSION", (rb"version \d+", b"version 99"), "db check --state stopped --genesis net/genesis.bin"),
             ("snapshot", (rb"\d+", b"99"), "snapshot import snapshot --genesis net/genesis.bin --state unused --follow 0"),
+            ("statement", (rb"\d+", b"99"), f"archive verify-statement statement --genesis-hash {self.facts['genesis']}"),
             ("account.proof", (b".", bytes([99])), "light verify account.proof"),
             ("net/network.toml", toml, run),
             ("net/keys/0-0.key", toml, run),

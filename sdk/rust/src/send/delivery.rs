@@ -260,7 +260,8 @@ impl Sender<'_> {
                 if shown.id() != id {
                     return Err(SendError::Confused { seq, id, found: shown.id() });
                 }
-                delivery.verified.insert((verified, shown.epoch())).1
+                delivery.verified = verified.map(|verified| (verified, shown.epoch()));
+                shown.epoch()
             }
         };
         delivery.unstored.push((seq, receipt.clone()));
@@ -309,7 +310,7 @@ impl Sender<'_> {
         if let Some(paid) = paid
             && self.network.is_development()
             && let Some(receipt) = self.journal.receipt(paid)?
-            && let Ok((receipt, _)) = self.network.verify(&receipt)
+            && let Ok((Some(receipt), _)) = self.network.verify(&receipt)
             && next.time_us > receipt.header.dense.time_us.saturating_add(RESTARTED_US)
         {
             return Ok(Some(Waits::OtherNetwork { paid }));

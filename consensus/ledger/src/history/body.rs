@@ -1,0 +1,93 @@
+//! The body of a cut: everything that the history and the log of a shard commit to for one epoch.
+
+use super::{Entry, Fate, Transactions};
+use borsh::{BorshDeserialize, BorshSerialize};
+use smt_consensus::ports::{Reader, history_order};
+use smt_consensus::{index, stored};
+use smt_types::credit::Credit;
+use smt_types::log::{self, EntryHeader, Item, position_of};
+use smt_types::proof::{RanOperation, Record};
+use smt_types::{Digest, Epoch, SignedPayment, Slot};
+
+/// What one cut has decided, without the batches and votes by which it was decided.
+///
+/// The lists have a fixed order, so all replicas of a shard read the same body from their stores.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Body {
+    /// The payments of this shard's keys, ascending by slot.
+    pub payments: Vec<SignedPayment>,
+    /// The slots that the cut has passed without a payment, ascending.
+    pub voids: Vec<Slot>,
+    /// The recorded credits in [`history_order`]: those from other shards, those of this shard's objects, and the fees.
+    pub credits: Vec<Credit>,
+    /// The new entries of the log, ascending by position.
+    pub entries: Vec<RanEntry>,
+}
+
+/// An entry of the log with the outcomes of its items.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct RanEntry {
+    /// The header, without the sequencer's signature.
+    pub header: EntryHeader,
+    /// All items, including those that were skipped.
+    pub items: Vec<Item>,
+    /// The outcomes of the items that have run, ascending by ordinal.
+    pub outcomes: Vec<RanOperation>,
+}
+
+impl RanEntry {
+    fn stored(entry: log::Entry, reader: &dyn Reader) -> RanEntry {
+        let ran = |(id, ordinal, outcome)| RanOperation::new(id, ordinal, &outcome, &stored::notes(reader, &id).events);
+        let outcomes = stored::outcomes(reader, &entry).into_iter().map(ran).collect();
+        RanEntry { header: entry.signed.header, items: entry.items.into_inner(), outcomes }
+    }
+
+    /// The item that an outcome belongs to, or `None` if its ordinal is not in this entry.
+    #[must_use]
+    pub fn item_of(&self, ran: &RanOperation) -> Option<&Item> {
+        let (position, index) = position_of(ran.ordinal);
+        self.items.get(usize::from(index)).filter(|_| position == self.header.position)
+    }
+}
+
+impl Body {
+    /// Reads the body of a cut that this store has executed. Returns `None` if the cut has been deleted.
+    ///
+    /// Cost: it reads all batches and entries of the cut.
+    #[must_use]
+    pub fn stored(epoch: Epoch, reader: &dyn Reader) -> Option<Body> {
+        let (payments, mut credits) = index::contents(reader, epoch).unwrap_or_default();
+        credits.sort_by(history_order);
+        let entries = stored::entries_of(reader, epoch).map(|entry| RanEntry::stored(entry, reader)).collect();
+        // Pruning hides the decision before it deletes any row of the epoch. So if the decision is still there, the lists are complete.
+        let voids = stored::decision(reader, epoch)?.value.voids.into_inner();
+        Some(Body { payments, voids, credits, entries })
+    }
+
+    /// The outcomes of all entries, ascending by ordinal.
+    pub fn outcomes(&self) -> impl Iterator<Item = &RanOperation> {
+        self.entries.iter().flat_map(|entry| &entry.outcomes)
+    }
+
+    /// The signed payment, the credit or the operation with this id. Cost: one hash for each signed payment.
+    #[must_use]
+    pub fn record(&self, id: &Digest) -> Option<Record> {
+        let credit = self.credits.iter().find(|credit| credit.payment.0 == *id).cloned().map(Record::Credit);
+        let operation = || self.outcomes().find(|ran| ran.id.0 == *id).cloned().map(Record::Operation);
+        let payment = || self.payments.iter().find(|signed| signed.payment.id().0 == *id).cloned().map(Record::Payment);
+        credit.or_else(operation).or_else(payment)
+    }
+
+    /// Builds the transaction trie, if this is the body of `epoch`. Returns `None` if a slot occurs twice.
+    #[must_use]
+    pub fn transactions(&self, epoch: Epoch) -> Option<Transactions> {
+        let kept =
+            |signed: &SignedPayment| Entry { slot: signed.payment.slot(), fate: Fate::Payment(signed.payment.id()) };
+        let passed = self.voids.iter().map(|slot| Entry { slot: *slot, fate: Fate::Void });
+        let mut transactions = Transactions::new(epoch, &Vec::from_iter(self.payments.iter().map(kept).chain(passed)))?;
+        let credits = self.credits.iter().cloned().map(Record::Credit);
+        let records = self.outcomes().cloned().map(Record::Operation).chain(credits);
+        transactions.add_records(records.map(|record| record.key()))?;
+        Some(transactions)
+    }
+}

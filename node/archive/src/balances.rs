@@ -1,0 +1,195 @@
+//! The accounts of a shard at any archived epoch: they are replayed from the genesis or from a checkpoint, and verified against the header.
+//!
+//! A checkpoint file is the mark `smt accounts 1` with a line feed, one [`Frame`] with all accounts in ascending order, and a checksum.
+
+use crate::body::Decided;
+use crate::error::{ArchiveError, Flaw};
+use crate::folder::{Folder, GoesOn};
+use crate::frame::Frame;
+use crate::head::Cut;
+use crate::listing::checkpoint_name;
+use crate::span::Span;
+use smt_ledger::{Account, CutAccounts, CutTrie};
+use smt_types::credit::Credit;
+use smt_types::registry::registry_of;
+use smt_types::{Address, Amount, PaymentId, Seq};
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Read};
+
+const MARK: &[u8] = b"smt accounts 1\n";
+
+/// The most bytes of a checkpoint before compression, which is enough for 89 million accounts.
+const CHECKPOINT_BYTES_MAX: usize = u32::MAX as usize;
+
+/// Why a balance has changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Reason {
+    /// No change: the balance with which an export begins.
+    Opening,
+    /// The account has paid.
+    Paid,
+    /// The account was paid.
+    Received,
+    /// The account has paid the fee of a payment.
+    Fee,
+    /// The registry has passed on the price of the gas that a cut's operations have used.
+    Gas,
+    /// The fee account has collected the fees and the gas of a cut.
+    Collected,
+}
+
+/// One change of one balance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Posting {
+    /// The account.
+    pub account: Address,
+    /// Base units, negative for a debit.
+    pub amount: i128,
+    /// Why it has changed.
+    pub reason: Reason,
+    /// The payment, or the credit with the cut's fees.
+    pub id: PaymentId,
+}
+
+/// All changes that a cut has made to the balances of its shard, where a payment costs `fee`.
+#[must_use]
+pub fn postings(decided: &Decided, fee: Amount) -> Vec<Posting> {
+    let (shard, mut postings) = (decided.cut.header.shard, Vec::new());
+    let mut post = |account: Address, amount: i128, reason, id| {
+        if amount != 0 && shard.contains(&account) {
+            postings.push(Posting { account, amount, reason, id });
+        }
+    };
+    let signed = decided.body.payments.iter().map(|signed| &signed.payment);
+    let signed = signed.map(|payment| (payment.id(), payment.payer.address(), payment.payee, payment.amount, fee));
+    let (fees, credits): (Vec<&Credit>, Vec<&Credit>) =
+        decided.body.credits.iter().partition(|credit| credit.is_fees_of(shard));
+    let credits =
+        credits.into_iter().map(|credit| (credit.payment, credit.payer, credit.payee, credit.amount, credit.fee(fee)));
+    let mut charged = 0i128;
+    for (id, payer, payee, Amount(amount), Amount(fee)) in signed.chain(credits) {
+        post(payer, i128::from(amount).saturating_neg(), Reason::Paid, id);
+        post(payer, i128::from(fee).saturating_neg(), Reason::Fee, id);
+        post(payee, amount.into(), Reason::Received, id);
+        charged = charged.saturating_add(if shard.contains(&payer) { fee.into() } else { 0 });
+    }
+    for collected in fees {
+        // What the payments do not explain is the price of gas, which the registry has held since the gas was bought.
+        post(registry_of(shard), charged.saturating_sub(collected.amount.0.into()), Reason::Gas, collected.payment);
+        post(collected.payee, collected.amount.0.into(), Reason::Collected, collected.payment);
+    }
+    postings
+}
+
+/// All accounts of a shard after one cut.
+#[derive(Clone, Debug)]
+pub struct Balances {
+    cut: Cut,
+    accounts: BTreeMap<Address, Account>,
+}
+
+impl Balances {
+    /// The accounts that a ledger had at `cut`.
+    ///
+    /// # Errors
+    /// [`Flaw::Accounts`] unless the cut commits to exactly these.
+    pub fn new(cut: Cut, accounts: impl IntoIterator<Item = (Address, Account)>) -> Result<Balances, Flaw> {
+        let balances = Balances { cut, accounts: accounts.into_iter().collect() };
+        balances.trie().map(|_| balances)
+    }
+
+    /// Replays the accounts up to `epoch`, from the newest checkpoint before it or else from the genesis.
+    ///
+    /// # Errors
+    /// [`ArchiveError`], which is `Missing` if the archive has a gap since that checkpoint.
+    pub fn at(folder: &Folder, epoch: u64, goes_on: GoesOn<'_>) -> Result<Balances, ArchiveError> {
+        let base = folder.listing().checkpoints.range(..=epoch).next_back().copied().unwrap_or(0);
+        let span = Span { first: base.saturating_add(1), last: epoch };
+        folder.require(span)?;
+        let (mut balances, invalid) = (Balances::load(folder, base)?, folder.invalid());
+        for decided in folder.read(span) {
+            balances.apply(&decided?, folder.trust().fee).map_err(&invalid)?;
+            if !goes_on(balances.cut.epoch()) {
+                return Err(ArchiveError::Interrupted);
+            }
+        }
+        balances.trie().map(|_| balances).map_err(invalid)
+    }
+
+    /// Reads and verifies the checkpoint of an epoch. That of epoch 0 is in the genesis.
+    ///
+    /// # Errors
+    /// [`ArchiveError`].
+    pub fn load(folder: &Folder, epoch: u64) -> Result<Balances, ArchiveError> {
+        let (cut, path) = (folder.cut(epoch)?, folder.path(&checkpoint_name(epoch)));
+        if epoch > 0 {
+            let read = File::open(&path).and_then(|mut file| Balances::read(&mut file, cut));
+            return read.map_err(ArchiveError::file(&path));
+        }
+        let funded = folder.genesis().accounts_of(cut.header.shard);
+        let accounts = funded.map(|(address, balance)| (address, Account { balance, next_seq: Seq(0) }));
+        Balances::new(cut, accounts).map_err(folder.invalid())
+    }
+
+    /// Reads a checkpoint file, and verifies it against `cut`.
+    ///
+    /// # Errors
+    /// As for [`Frame::read`], or the flaw of the accounts.
+    pub fn read(source: &mut dyn Read, cut: Cut) -> io::Result<Balances> {
+        let accounts = Frame::read_file::<Vec<(Address, Account)>>(source, MARK, CHECKPOINT_BYTES_MAX)?;
+        Ok(Balances::new(cut, accounts)?)
+    }
+
+    /// Adds these accounts to `folder` as a checkpoint.
+    ///
+    /// # Errors
+    /// [`ArchiveError::File`].
+    pub fn save(&self, folder: &Folder) -> Result<(), ArchiveError> {
+        folder.add_checkpoint(self.cut.epoch(), &Frame::pack(&self.accounts).to_file(MARK))
+    }
+
+    /// The cut that they belong to.
+    #[must_use]
+    pub fn cut(&self) -> &Cut {
+        &self.cut
+    }
+
+    /// The accounts by address.
+    #[must_use]
+    pub fn accounts(&self) -> &BTreeMap<Address, Account> {
+        &self.accounts
+    }
+
+    /// Moves the accounts to the next cut. Only [`Balances::trie`] tells whether the result is what the shard has certified.
+    pub(crate) fn apply(&mut self, decided: &Decided, fee: Amount) -> Result<(), Flaw> {
+        // An account may spend what it receives in the same cut, so only the sum of its postings has to fit.
+        let mut sums: BTreeMap<Address, i128> = BTreeMap::new();
+        for Posting { account, amount, .. } in postings(decided, fee) {
+            sums.entry(account).and_modify(|sum| *sum = sum.saturating_add(amount)).or_insert(amount);
+        }
+        for (address, sum) in sums {
+            let before = self.accounts.remove(&address).unwrap_or_default();
+            let balance = u64::try_from(sum.saturating_add(before.balance.0.into()))
+                .map_err(|_| Flaw::Accounts(decided.cut.epoch()))?;
+            self.accounts
+                .extend(Account { balance: Amount(balance), ..before }.kept_at(&address).map(|kept| (address, kept)));
+        }
+        for slot in
+            decided.body.payments.iter().map(|signed| signed.payment.slot()).chain(decided.body.voids.iter().copied())
+        {
+            let payer = self.accounts.entry(slot.payer).or_default();
+            payer.next_seq = payer.next_seq.max(Seq(slot.seq.0.saturating_add(1)));
+        }
+        self.cut.clone_from(&decided.cut);
+        Ok(())
+    }
+
+    /// Builds the account trie, and verifies it against the cut. Cost: a hash for each account.
+    pub(crate) fn trie(&self) -> Result<CutTrie, Flaw> {
+        let accounts = self.accounts.iter().map(|(address, account)| (*address, *account)).collect();
+        let built = CutAccounts { shard: self.cut.header.shard, parts: self.cut.parts, accounts }.build();
+        built.ok().filter(CutTrie::matches_parts).ok_or(Flaw::Accounts(self.cut.epoch()))
+    }
+}

@@ -1,0 +1,396 @@
+//! The folder with the files of one shard.
+//!
+//! An archive is a directory with `genesis.bin` and one such folder for each shard. A file gets its name only when it is complete, verified
+//! and synced. So a node, the commands and a web server can use a folder at the same time, without a lock.
+
+use crate::body::{Decided, Expected};
+use crate::error::{ArchiveError, Flaw};
+use crate::frame::Frame;
+use crate::head::{Cut, Head};
+use crate::listing::{self, INDEX, Listing, START, checkpoint_name, segment_name};
+use crate::lock;
+use crate::segment::{self, Segment, Summing};
+use crate::span::Span;
+use crate::trust::Trust;
+use smt_base::durable::{self, TEMPORARY};
+use smt_types::{Canonical as _, Genesis};
+use std::collections::VecDeque;
+use std::fs::{self, DirBuilder, Permissions};
+use std::io::{self, ErrorKind, Read, Write as _};
+use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tempfile::NamedTempFile;
+
+/// The name of the genesis file in an archive.
+pub const GENESIS: &str = "genesis.bin";
+
+/// The segments that stay open. Each takes a file descriptor, and some 200 KB for its head.
+const OPEN_MAX: usize = 8;
+
+/// A temporary file that has not changed for so long was left by a process that has crashed.
+const ABANDONED: Duration = Duration::from_secs(600);
+
+/// Tells long work whether its result is still wanted. It gets the epoch that the work has reached, so it can also report progress.
+pub type GoesOn<'a> = &'a dyn Fn(u64) -> bool;
+
+/// The files of one shard.
+pub struct Folder {
+    root: PathBuf,
+    dir: PathBuf,
+    genesis: Arc<Genesis>,
+    trust: Arc<Trust>,
+    listing: Mutex<Arc<Listing>>,
+    open: Mutex<VecDeque<Arc<Segment>>>,
+}
+
+impl Folder {
+    /// The folder of the shard of `trust` in the archive at `root`. Nothing is created until a file is added.
+    ///
+    /// # Errors
+    /// [`ArchiveError::File`] if it cannot be listed, or if the archive belongs to another genesis.
+    pub fn open(root: &Path, genesis: Arc<Genesis>, trust: Arc<Trust>) -> Result<Folder, ArchiveError> {
+        let path = root.join(GENESIS);
+        match fs::read(&path) {
+            Ok(bytes) if bytes != genesis.to_bytes() => {
+                Err(io::Error::other("it is the genesis of another network, or it is damaged"))
+            }
+            Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
+            _ => Ok(()),
+        }
+        .map_err(ArchiveError::file(&path))?;
+        let (root, dir) = (root.to_owned(), root.join(trust.shard().to_string()));
+        let folder = Folder { root, dir, genesis, trust, listing: Mutex::default(), open: Mutex::default() };
+        folder.rescan()?;
+        Ok(folder)
+    }
+
+    /// The genesis of its network.
+    #[must_use]
+    pub fn genesis(&self) -> &Arc<Genesis> {
+        &self.genesis
+    }
+
+    /// What its files are verified with.
+    #[must_use]
+    pub fn trust(&self) -> &Trust {
+        &self.trust
+    }
+
+    /// The path of a file of the [`listing`].
+    #[must_use]
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.dir.join(name)
+    }
+
+    /// Names the whole folder in an error, for a flaw that belongs to no single file.
+    pub fn invalid(&self) -> impl Fn(Flaw) -> ArchiveError {
+        ArchiveError::invalid(self.dir.display())
+    }
+
+    /// Its files as of the last scan, with the changes that this process has made since.
+    #[must_use]
+    pub fn listing(&self) -> Arc<Listing> {
+        lock(&self.listing).clone()
+    }
+
+    /// Lists the files again, because other processes may have changed them. Returns whether they have.
+    ///
+    /// # Errors
+    /// [`ArchiveError::File`].
+    pub fn rescan(&self) -> Result<bool, ArchiveError> {
+        let mut listing = lock(&self.listing);
+        let found = Listing::scan(&self.dir).map_err(ArchiveError::file(&self.dir))?;
+        lock(&self.open).clear();
+        Ok(*std::mem::replace(&mut *listing, Arc::new(found)) != **listing)
+    }
+
+    /// Opens the segment of exactly this span.
+    ///
+    /// # Errors
+    /// [`ArchiveError::File`], [`ArchiveError::Invalid`].
+    pub fn segment(&self, span: Span) -> Result<Arc<Segment>, ArchiveError> {
+        if let Some(open) = lock(&self.open).iter().find(|open| open.head().span == span) {
+            return Ok(open.clone());
+        }
+        let path = self.path(&segment_name(span));
+        let segment = Arc::new(Segment::open(&path, &self.trust)?);
+        if segment.head().span != span {
+            return Err(ArchiveError::invalid(path.display())(Flaw::OtherSpan(segment.head().span)));
+        }
+        let mut open = lock(&self.open);
+        open.push_front(segment.clone());
+        open.truncate(OPEN_MAX);
+        Ok(segment)
+    }
+
+    /// Opens a segment that has `epoch`.
+    ///
+    /// # Errors
+    /// [`ArchiveError`], which is `Missing` if there is none.
+    pub fn segment_of(&self, epoch: u64) -> Result<Arc<Segment>, ArchiveError> {
+        let open = || self.segment(self.listing().segment_of(epoch).ok_or(ArchiveError::missing(epoch))?);
+        match open() {
+            // Another process may have merged the piece into a whole segment.
+            Err(ArchiveError::File { source, .. }) if source.kind() == ErrorKind::NotFound => {
+                self.rescan().and_then(|_| open())
+            }
+            opened => opened,
+        }
+    }
+
+    /// The cut of `epoch`, from its own segment or from the one that begins after it.
+    ///
+    /// # Errors
+    /// As for [`Folder::segment_of`].
+    pub fn cut(&self, epoch: u64) -> Result<Cut, ArchiveError> {
+        self.head_around(epoch)?.cut(epoch).cloned().ok_or(ArchiveError::missing(epoch))
+    }
+
+    /// A head that has the cut of `epoch`.
+    pub(crate) fn head_around(&self, epoch: u64) -> Result<Head, ArchiveError> {
+        let has_own = self.listing().segment_of(epoch).is_some();
+        Ok(self.segment_of(if has_own { epoch } else { epoch.saturating_add(1) })?.head().clone())
+    }
+
+    /// Fails unless segments have all epochs of `span`.
+    ///
+    /// # Errors
+    /// [`ArchiveError::Missing`] with the first gap.
+    pub fn require(&self, span: Span) -> Result<(), ArchiveError> {
+        span.without(&self.listing().epochs()).first().map_or(Ok(()), |gap| Err(ArchiveError::Missing(*gap)))
+    }
+
+    /// Reads all cuts of `span` in order, and verifies that each segment continues the one before.
+    pub fn read(&self, span: Span) -> impl Iterator<Item = Result<Decided, ArchiveError>> {
+        let mut before = None;
+        span.epochs().map(move |epoch| {
+            let segment = self.segment_of(epoch)?;
+            let decided = segment.read(epoch)?;
+            match before.replace(decided.cut.header.digest()) {
+                Some(digest) if digest != decided.cut.header.predecessor => Err(ArchiveError::invalid(
+                    self.path(&segment_name(segment.head().span)).display(),
+                )(Flaw::Chain(epoch))),
+                _ => Ok(decided),
+            }
+        })
+    }
+
+    /// The last epoch whose cut is before `time_us`, or 0 if there is none.
+    ///
+    /// # Errors
+    /// [`ArchiveError::Missing`] if that time lies in a gap, or before the first epoch that is kept.
+    pub fn epoch_before(&self, time_us: u64) -> Result<u64, ArchiveError> {
+        let mut found = 0;
+        for run in self.listing().epochs().iter().map(Span::from) {
+            let opening = self.cut(run.first.saturating_sub(1))?;
+            if opening.epoch() > 0 && opening.time_us() >= time_us {
+                return Err(ArchiveError::Missing(Span {
+                    first: u64::saturating_add(found, 1),
+                    last: opening.epoch(),
+                }));
+            }
+            // Times ascend with the epochs, so a binary search finds the last one that is early enough.
+            let (mut low, mut high) = (opening.epoch(), run.last.saturating_add(1));
+            while high.saturating_sub(low) > 1 {
+                let middle = low.midpoint(high);
+                if self.cut(middle)?.time_us() < time_us { low = middle } else { high = middle }
+            }
+            if low < run.last {
+                return Ok(low);
+            }
+            found = low;
+        }
+        Ok(found)
+    }
+
+    /// Verifies that the epochs of `head` continue the segments before them, and are continued by those after them.
+    ///
+    /// # Errors
+    /// [`Flaw::Chain`]. A neighbour that cannot be read is no reason to refuse this head.
+    pub fn check_neighbours(&self, head: &Head) -> Result<(), Flaw> {
+        let (opening, Span { last, .. }) = (head.before.epoch(), head.span);
+        for (neighbour, shared) in [(opening, opening), (last.saturating_add(1), last)] {
+            if self.segment_of(neighbour).is_ok_and(|other| other.head().cut(shared) != head.cut(shared)) {
+                return Err(Flaw::Chain(shared));
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes the segment of a head. `frame_of` delivers each frame, and `origin` names its source in errors.
+    ///
+    /// Everything is verified before it is written. `check` verifies the payers' signatures, unless the source has done that already.
+    ///
+    /// # Errors
+    /// [`ArchiveError`]. The folder is unchanged then.
+    pub fn add(
+        &self,
+        head: &Head,
+        origin: &str,
+        goes_on: GoesOn<'_>,
+        mut frame_of: impl FnMut(&Expected<'_>) -> Result<Frame, ArchiveError>,
+        check: fn(&Decided, &Trust) -> Result<(), Flaw>,
+    ) -> Result<(), ArchiveError> {
+        let (invalid, unwritable) = (ArchiveError::invalid(origin), ArchiveError::file(&self.dir));
+        head.verify(&self.trust).and_then(|()| self.check_neighbours(head)).map_err(&invalid)?;
+        let mut output = Summing::new(self.temporary().map_err(&unwritable)?);
+        output.write(&segment::beginning(head)).map_err(&unwritable)?;
+        for expected in Expected::all(head) {
+            if !goes_on(expected.epoch()) {
+                return Err(ArchiveError::Interrupted);
+            }
+            let frame = frame_of(&expected)?;
+            expected.open(&frame).and_then(|decided| check(&decided, &self.trust)).map_err(&invalid)?;
+            output.write(frame.as_bytes()).map_err(&unwritable)?;
+        }
+        let file = output.finish().map_err(&unwritable)?;
+        self.change(|listing| {
+            self.name(file, &self.path(&segment_name(head.span)))?;
+            listing.set(head.span, true);
+            let is_replaced = |piece: &&Span| **piece != head.span && piece.within(head.span) == **piece;
+            let replaced: Vec<Span> = listing.pieces.iter().filter(is_replaced).copied().collect();
+            replaced.into_iter().try_for_each(|piece| self.delete(listing, piece))
+        })
+    }
+
+    /// Copies a segment from a web server or a peer, which `origin` names. `accept` may refuse it by its head. Returns its span.
+    ///
+    /// # Errors
+    /// [`ArchiveError`]. The folder is unchanged then.
+    pub fn copy(
+        &self,
+        source: &mut dyn Read,
+        origin: &str,
+        goes_on: GoesOn<'_>,
+        accept: impl FnOnce(&Head) -> Result<(), Flaw>,
+    ) -> Result<Span, ArchiveError> {
+        let failed = ArchiveError::fetch(origin);
+        let head = segment::read_head(source, &self.trust).map_err(&failed)?;
+        accept(&head).map_err(ArchiveError::invalid(origin))?;
+        let frame_of = |expected: &Expected<'_>| Frame::read(source, expected.bytes_max()).map_err(&failed);
+        self.add(&head, origin, goes_on, frame_of, Decided::check_payers).map(|()| head.span)
+    }
+
+    /// Adds the bytes of a verified checkpoint.
+    pub(crate) fn add_checkpoint(&self, epoch: u64, bytes: &[u8]) -> Result<(), ArchiveError> {
+        self.change(|listing| {
+            self.write(&self.path(&checkpoint_name(epoch)), bytes)?;
+            listing.checkpoints.insert(epoch);
+            Ok(())
+        })
+    }
+
+    /// Renames a damaged file to `NAME.damaged`, so that its epochs count as missing and are fetched again.
+    ///
+    /// # Errors
+    /// [`ArchiveError::File`].
+    pub fn set_aside(&self, name: &str) -> Result<(), ArchiveError> {
+        let path = self.path(name);
+        fs::rename(&path, path.with_added_extension("damaged")).map_err(ArchiveError::file(&path))?;
+        self.rescan().and_then(|_| self.publish())
+    }
+
+    /// Makes `start` the first epoch to keep, and deletes all files that end before it. The checkpoint of the epoch before it stays. Returns
+    /// the number of deleted files.
+    ///
+    /// The start is written first, so no node fetches what is being deleted, and the same call finishes the work after an interruption.
+    ///
+    /// # Errors
+    /// [`ArchiveError::File`].
+    pub fn keep_from(&self, start: u64) -> Result<usize, ArchiveError> {
+        let (old, mut deleted) = (self.listing(), 0usize);
+        self.change(|listing| {
+            self.write(&self.path(START), format!("{start}\n").as_bytes())?;
+            listing.start = start;
+            for span in old.segments(Span { first: 1, last: start.saturating_sub(1) }).filter(|span| span.last < start)
+            {
+                self.delete(listing, span)?;
+                deleted = deleted.saturating_add(1);
+            }
+            for epoch in old.checkpoints.range(..start.saturating_sub(1)) {
+                remove(&self.path(&checkpoint_name(*epoch)))?;
+                listing.checkpoints.remove(epoch);
+                deleted = deleted.saturating_add(1);
+            }
+            Ok(())
+        })?;
+        Ok(deleted)
+    }
+
+    /// Writes `index.json`, and creates the folder if it does not exist.
+    ///
+    /// # Errors
+    /// [`ArchiveError::File`].
+    pub fn publish(&self) -> Result<(), ArchiveError> {
+        self.change(|_| Ok(()))
+    }
+
+    /// Deletes the temporary files that crashed processes have left.
+    ///
+    /// # Errors
+    /// [`ArchiveError::File`].
+    pub fn sweep(&self) -> Result<(), ArchiveError> {
+        let names = listing::names(&self.dir).map_err(ArchiveError::file(&self.dir))?;
+        let age = |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok()?.elapsed().ok();
+        let temporary = names.iter().filter(|name| name.starts_with(TEMPORARY)).map(|name| self.path(name));
+        temporary
+            .filter(|path| age(path) > Some(ABANDONED))
+            .try_for_each(|path| remove(&path).map_err(ArchiveError::file(&path)))
+    }
+
+    /// Changes files together with their listing, and publishes that.
+    fn change(&self, change: impl FnOnce(&mut Listing) -> io::Result<()>) -> Result<(), ArchiveError> {
+        let mut listing = lock(&self.listing);
+        let changed = change(Arc::make_mut(&mut listing));
+        let published = changed.and_then(|()| self.write(&self.path(INDEX), &serde_json::to_vec(&**listing)?));
+        published.map_err(ArchiveError::file(&self.dir))
+    }
+
+    fn delete(&self, listing: &mut Listing, span: Span) -> io::Result<()> {
+        remove(&self.path(&segment_name(span))).map(|()| listing.set(span, false))
+    }
+
+    fn write(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
+        let mut file = self.temporary()?;
+        file.write_all(bytes)?;
+        self.name(file, path)
+    }
+
+    /// Creates a file that is deleted unless it gets a name. The first one also creates the archive.
+    fn temporary(&self) -> io::Result<NamedTempFile> {
+        // A web server runs as another user, so the files are readable by all, unless the network is closed.
+        let mode = if self.genesis.is_closed() { 0o700 } else { 0o755 };
+        DirBuilder::new().recursive(true).mode(mode).create(&self.dir)?;
+        let create = || {
+            tempfile::Builder::new()
+                .prefix(TEMPORARY)
+                .permissions(Permissions::from_mode(mode & 0o644))
+                .tempfile_in(&self.dir)
+        };
+        if !self.root.join(GENESIS).exists() {
+            let mut file = create()?;
+            file.write_all(&self.genesis.to_bytes())?;
+            self.name(file, &self.root.join(GENESIS))?;
+        }
+        create()
+    }
+
+    /// Gives a complete file its name, durably, because the node may delete its own copy of the data next.
+    fn name(&self, file: NamedTempFile, path: &Path) -> io::Result<()> {
+        let parent = path.parent().unwrap_or(&self.dir);
+        if !parent.is_dir() {
+            fs::create_dir_all(parent)?;
+            durable::sync_dir(&self.dir)?;
+        }
+        file.as_file().sync_all()?;
+        file.persist(path)?;
+        durable::sync_dir(parent)
+    }
+}
+
+/// Deletes a file, unless another process has done that already.
+fn remove(path: &Path) -> io::Result<()> {
+    fs::remove_file(path).or_else(|error| if error.kind() == ErrorKind::NotFound { Ok(()) } else { Err(error) })
+}

@@ -1,0 +1,97 @@
+//! Frames, the compressed units of all files of an archive.
+//!
+//! A frame is a length (u32, little endian) and that many bytes of DEFLATE (RFC 1951), which inflate to one value in canonical bytes.
+
+use crate::error::Flaw;
+use borsh::{BorshDeserialize, BorshSerialize};
+use flate2::Compression;
+use flate2::bufread::{DeflateDecoder, DeflateEncoder};
+use std::io::{self, Read};
+
+/// The bytes of the length in front of a frame.
+pub(crate) const LENGTH_BYTES: usize = 4;
+
+/// The flaw of a file that ends too early.
+pub(crate) const CUT_OFF: Flaw = Flaw::Malformed("it is cut off");
+
+/// One frame, including its length.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Frame(Vec<u8>);
+
+impl Frame {
+    /// Compresses a value. Most bytes of an archive are hashes and signatures, so the fastest level saves nearly as much as the best.
+    #[must_use]
+    pub fn pack(value: &impl BorshSerialize) -> Frame {
+        let (plain, mut packed) = (smt_types::codec::to_bytes(value), Vec::new());
+        let read = DeflateEncoder::new(plain.as_slice(), Compression::fast()).read_to_end(&mut packed);
+        let length = u32::try_from(read.expect("compressing in memory cannot fail")).unwrap_or(u32::MAX);
+        Frame([&length.to_le_bytes()[..], &packed].concat())
+    }
+
+    /// Reads the next frame, whose value has at most `bytes_max` bytes.
+    ///
+    /// # Errors
+    /// The source's own error, or a [`Flaw`] if the frame is too long or the source ends within it.
+    pub fn read(source: &mut dyn Read, bytes_max: usize) -> io::Result<Frame> {
+        let mut frame = Vec::new();
+        source.take(LENGTH_BYTES as u64).read_to_end(&mut frame)?;
+        let length = u64::from(u32::from_le_bytes(*frame.first_chunk().ok_or(CUT_OFF)?));
+        // DEFLATE makes random bytes slightly longer.
+        if length > (bytes_max as u64).saturating_mul(2) {
+            return Err(Flaw::Malformed("a frame is too long").into());
+        }
+        let is_whole = source.take(length).read_to_end(&mut frame)? as u64 == length;
+        if is_whole { Ok(Frame(frame)) } else { Err(CUT_OFF.into()) }
+    }
+
+    /// Decodes its value. It inflates at most `bytes_max` bytes.
+    ///
+    /// # Errors
+    /// [`Flaw::Malformed`] unless the frame holds exactly one value.
+    pub fn unpack<T: BorshDeserialize>(&self, bytes_max: usize) -> Result<T, Flaw> {
+        let (mut decoder, mut plain) =
+            (DeflateDecoder::new(self.0.get(LENGTH_BYTES..).unwrap_or_default()), Vec::new());
+        let read = decoder.by_ref().take((bytes_max as u64).saturating_add(1)).read_to_end(&mut plain);
+        let is_exact = read.is_ok_and(|bytes| bytes <= bytes_max) && decoder.get_ref().is_empty();
+        is_exact.then(|| borsh::from_slice(&plain).ok()).flatten().ok_or(Flaw::Malformed("a frame cannot be decoded"))
+    }
+
+    /// A file with this frame alone: `mark`, the frame, and BLAKE3 of both.
+    #[must_use]
+    pub fn to_file(&self, mark: &[u8]) -> Vec<u8> {
+        let mut file = [mark, &self.0].concat();
+        file.extend(blake3::hash(&file).as_bytes());
+        file
+    }
+
+    /// Reads the value of such a file, which has at most `bytes_max` bytes.
+    ///
+    /// # Errors
+    /// As for [`Frame::read`].
+    pub fn read_file<T: BorshDeserialize>(source: &mut dyn Read, mark: &[u8], bytes_max: usize) -> io::Result<T> {
+        let (frame, mut checksum) = (Frame::read_first(source, mark, bytes_max)?, Vec::new());
+        source.take(const { blake3::OUT_LEN as u64 + 1 }).read_to_end(&mut checksum)?;
+        if blake3::Hasher::new().update(mark).update(&frame.0).finalize() != *checksum.as_slice() {
+            return Err(Flaw::Malformed("its checksum is wrong").into());
+        }
+        Ok(frame.unpack(bytes_max)?)
+    }
+
+    /// Reads the `mark` with which a file begins, and the frame after it.
+    pub(crate) fn read_first(source: &mut dyn Read, mark: &[u8], bytes_max: usize) -> io::Result<Frame> {
+        let mut found = Vec::new();
+        source.take(mark.len() as u64).read_to_end(&mut found)?;
+        let version = mark.strip_suffix(b"1\n").and_then(|kind| str::from_utf8(found.strip_prefix(kind)?).ok());
+        match version.and_then(|version| version.trim().parse().ok()) {
+            _ if found == mark => Frame::read(source, bytes_max),
+            Some(newer @ 2..) => Err(Flaw::Newer(newer).into()),
+            _ => Err(Flaw::Malformed("it is another kind of file").into()),
+        }
+    }
+
+    /// Its bytes in a file or on the wire.
+    #[must_use]
+    pub fn as_bytes(&self) -> &[u8] {
+        &self.0
+    }
+}

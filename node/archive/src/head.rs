@@ -1,0 +1,189 @@
+//! The head of a segment: the headers of its epochs, and the signatures that certify them.
+//!
+//! A reader verifies the head first. It can then verify each body by itself, in any order, and never has to keep unverified data.
+
+use crate::error::Flaw;
+use crate::span::{Span, WINDOW_EPOCHS};
+use crate::trust::Trust;
+use borsh::{BorshDeserialize, BorshSerialize};
+use smt_consensus::{Reader, stored};
+use smt_ledger::StateParts;
+use smt_ledger::history::{self, StoredHistory, TransactionsRoot};
+use smt_trie::History;
+use smt_types::committee::MAX_REPLICAS;
+use smt_types::header::HeaderSignature;
+use smt_types::seat::MAX_HAND_OVERS;
+use smt_types::{Bounded, Epoch, HandOver, SnapshotHeader};
+
+/// The most summaries in a head: those of a window, and as many again on the way to a certified header.
+const SUMMARIES_MAX: usize = 512;
+const _: () = assert!(SUMMARIES_MAX as u64 == 2 * WINDOW_EPOCHS);
+
+/// The most bytes of a head before compression.
+pub const HEAD_BYTES_MAX: usize = 4 << 20;
+
+/// The state of a shard after one cut.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Cut {
+    /// The snapshot header.
+    pub header: SnapshotHeader,
+    /// What the header's state is the hash of.
+    pub parts: StateParts,
+}
+
+impl Cut {
+    /// The number of its epoch.
+    #[must_use]
+    pub fn epoch(&self) -> u64 {
+        self.header.epoch.0
+    }
+
+    /// Its time, in microseconds since 1970. The genesis has the time 0.
+    #[must_use]
+    pub fn time_us(&self) -> u64 {
+        self.header.dense.time_us
+    }
+
+    /// Whether the header commits to the parts, and they commit to `history`.
+    fn commits_to(&self, history: &History) -> bool {
+        self.header.state == self.parts.digest()
+            && self.epoch() == history.size()
+            && self.parts.history == history::commitment(history)
+    }
+}
+
+/// A cut with the root of its transactions, which is all that is needed to verify its body.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Summary {
+    /// The cut.
+    pub cut: Cut,
+    /// What the cut has appended to the history.
+    pub transactions: TransactionsRoot,
+}
+
+impl Summary {
+    /// The entry that the cut has appended to the history.
+    #[must_use]
+    pub fn entry(&self) -> smt_trie::Hash {
+        self.transactions.entry(self.cut.header.epoch).0
+    }
+}
+
+/// The headers of a span of epochs, with the proof that the shard has certified them. It proves nothing before [`Head::verify`].
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Head {
+    /// The epochs whose bodies follow.
+    pub span: Span,
+    /// The cut before the span.
+    pub before: Cut,
+    /// The history at that cut.
+    pub history: History,
+    /// The cuts of the span. A quorum need not have signed every header, so later cuts follow until one is certified.
+    pub summaries: Bounded<Summary, SUMMARIES_MAX>,
+    /// A quorum's signatures of the last header. Each header names its predecessor, so they certify all of them.
+    pub signatures: Bounded<HeaderSignature, MAX_REPLICAS>,
+    /// The hand-overs from the genesis to the committee that has signed.
+    pub hand_overs: Bounded<HandOver, MAX_HAND_OVERS>,
+}
+
+impl Head {
+    /// Reads the head of a span that this store has executed. Returns `None` if a row is missing, or if no header from the last one on is
+    /// certified yet.
+    #[must_use]
+    pub fn stored(span: Span, reader: &dyn Reader, trust: &Trust) -> Option<Head> {
+        let cut = |epoch: Epoch| {
+            let header = if epoch.0 == 0 { trust.genesis.clone() } else { stored::own_header(reader, epoch)?.header };
+            let (parts, transactions) = history::stored_parts(reader, epoch)?;
+            Some((Cut { header, parts }, transactions))
+        };
+        let summary = |epoch| cut(Epoch(epoch)).and_then(|(cut, root)| Some(Summary { cut, transactions: root? }));
+        let opening = Epoch(span.first.checked_sub(1)?);
+        let mut later = span.last..span.last.saturating_add(WINDOW_EPOCHS);
+        let certified = later.find_map(|epoch| stored::header(reader, trust.shard(), Epoch(epoch)))?;
+        let signed = certified.header.epoch;
+        let mut hand_overs = stored::hand_overs(reader, trust.shard());
+        hand_overs.retain(|hand_over| hand_over.header.epoch < signed);
+        Some(Head {
+            span,
+            before: cut(opening)?.0,
+            history: StoredHistory::new(reader, opening).frontier()?,
+            summaries: Bounded::new((span.first..=signed.0).map(summary).collect::<Option<_>>()?).ok()?,
+            signatures: certified.signatures,
+            hand_overs: Bounded::truncated(hand_overs),
+        })
+    }
+
+    /// Verifies that the shard has certified all headers, and that they commit to everything else in the head.
+    ///
+    /// Cost: the signatures of one header, and a few hashes for each epoch.
+    ///
+    /// # Errors
+    /// [`Flaw`] naming the first fault.
+    pub fn verify(&self, trust: &Trust) -> Result<(), Flaw> {
+        let is_covered =
+            self.before.epoch().checked_add(1) == Some(self.span.first) && self.summary(self.span.last).is_some();
+        if !self.span.fits_window() || !is_covered {
+            return Err(Flaw::Malformed("its headers do not cover its epochs"));
+        }
+        let (mut before, mut history) = (&self.before, self.history.clone());
+        if !before.commits_to(&history) || (before.epoch() == 0 && before.header != trust.genesis) {
+            return Err(Flaw::Chain(before.epoch()));
+        }
+        for summary in self.summaries.iter() {
+            let is_linked = summary.cut.header.predecessor == before.header.digest();
+            if !is_linked || history.append(&summary.entry()).is_err() || !summary.cut.commits_to(&history) {
+                return Err(Flaw::Chain(history.size()));
+            }
+            before = &summary.cut;
+        }
+        trust.check(&before.header, &self.signatures, &self.hand_overs)
+    }
+
+    /// The summary of an epoch.
+    #[must_use]
+    pub fn summary(&self, epoch: u64) -> Option<&Summary> {
+        self.summaries.get(usize::try_from(epoch.checked_sub(self.span.first)?).ok()?)
+    }
+
+    /// The cut of an epoch, which may also be the one before the span.
+    #[must_use]
+    pub fn cut(&self, epoch: u64) -> Option<&Cut> {
+        if epoch == self.before.epoch() { Some(&self.before) } else { Some(&self.summary(epoch)?.cut) }
+    }
+
+    /// The cut whose header has the signatures.
+    #[must_use]
+    pub fn certified(&self) -> &Cut {
+        self.summaries.last().map_or(&self.before, |summary| &summary.cut)
+    }
+
+    /// The history at the cut of `epoch`.
+    #[must_use]
+    pub fn history_at(&self, epoch: u64) -> Option<History> {
+        let mut history = self.history.clone();
+        for earlier in self.span.first..=epoch {
+            history.append(&self.summary(earlier)?.entry()).ok()?;
+        }
+        Some(history)
+    }
+
+    /// The head of those of its epochs that are in `span`. Returns `None` if there are none.
+    #[must_use]
+    pub fn slice(&self, span: Span) -> Option<Head> {
+        let span = Some(span.within(self.span)).filter(|span| span.fits_window())?;
+        let opening = span.first.saturating_sub(1);
+        let summaries = self.summaries.iter().filter(|summary| summary.cut.epoch() > opening).cloned().collect();
+        let (before, history) = (self.cut(opening)?.clone(), self.history_at(opening)?);
+        Some(Head { span, before, history, summaries: Bounded::truncated(summaries), ..self.clone() })
+    }
+
+    /// The head of its own span and of the one that follows it.
+    #[must_use]
+    pub fn join(self, next: Head) -> Head {
+        let mut summaries = self.summaries.into_inner();
+        summaries.retain(|summary| summary.cut.epoch() < next.span.first);
+        summaries.extend(next.summaries.iter().cloned());
+        let span = Span { first: self.span.first, last: next.span.last };
+        Head { span, before: self.before, history: self.history, summaries: Bounded::truncated(summaries), ..next }
+    }
+}

@@ -1,0 +1,142 @@
+//! The names of the files in a shard's folder, and the list of those that exist.
+//!
+//! | path | content |
+//! | --- | --- |
+//! | `0000/0000000001-0000000256.segment` | a segment, named by its first and last epoch, in a folder for each 1,000 windows |
+//! | `accounts/0000001234.accounts` | a checkpoint: all accounts at that epoch |
+//! | `start` | the first epoch to keep, once the archive has been pruned |
+//! | `index.json` | the [`Listing`], because web servers do not list folders |
+//!
+//! A segment that holds only a part of its window is a *piece*. Pieces are deleted once the whole window is in one segment.
+
+use crate::span::{self, Epochs, Span, WINDOW_EPOCHS};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::io;
+use std::path::Path;
+
+/// The name of the published listing.
+pub const INDEX: &str = "index.json";
+
+/// The name of the file with the first epoch to keep.
+pub const START: &str = "start";
+
+/// The epochs whose segments share a folder.
+const GROUP_EPOCHS: u64 = 1000 * WINDOW_EPOCHS;
+
+/// The path of a segment within the shard's folder.
+#[must_use]
+pub fn segment_name(span: Span) -> String {
+    format!("{:04}/{:010}-{:010}.segment", span.first.saturating_sub(1) / GROUP_EPOCHS, span.first, span.last)
+}
+
+/// The path of a checkpoint within the shard's folder.
+#[must_use]
+pub fn checkpoint_name(epoch: u64) -> String {
+    format!("accounts/{epoch:010}.accounts")
+}
+
+/// The files of a shard, by their names alone. It is small for an archive of any age, because it lists whole windows as runs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Listing {
+    /// The first epoch to keep, or 0 if the archive has never been pruned.
+    pub start: u64,
+    /// The runs of epochs whose windows are whole segments, oldest first.
+    pub windows: Vec<Span>,
+    /// The pieces.
+    pub pieces: BTreeSet<Span>,
+    /// The epochs of the checkpoints.
+    pub checkpoints: BTreeSet<u64>,
+}
+
+impl Listing {
+    /// Lists a shard's folder. One that does not exist is empty, and files with other names are ignored.
+    ///
+    /// # Errors
+    /// An error of the file system, or a `start` that holds no number.
+    pub fn scan(dir: &Path) -> io::Result<Listing> {
+        let (mut listing, mut windows) = (Listing::default(), Epochs::new());
+        for folder in names(dir)?.into_iter().filter(|name| dir.join(name).is_dir()) {
+            for file in names(&dir.join(&folder))? {
+                let name = format!("{folder}/{file}");
+                let mut numbers = file.split(['-', '.']).map_while(|number| number.parse().ok());
+                match (numbers.next(), numbers.next()) {
+                    (Some(epoch), None) if name == checkpoint_name(epoch) => drop(listing.checkpoints.insert(epoch)),
+                    (Some(first), Some(last)) if name == segment_name(Span { first, last }) => {
+                        match (Span { first, last }) {
+                            span if span.is_window() => windows.insert(span.epochs()),
+                            span => listing.pieces.extend(span.fits_window().then_some(span)),
+                        }
+                    }
+                    _ => {}
+                }
+            }
+        }
+        listing.windows = windows.iter().map(Span::from).collect();
+        listing.start = match std::fs::read_to_string(dir.join(START)) {
+            Ok(text) => text
+                .trim()
+                .parse()
+                .map_err(|_| io::Error::other("its file `start` holds no epoch: delete that file"))?,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => 0,
+            Err(error) => return Err(error),
+        };
+        // Pruning always leaves a segment. A start beyond all of them is damaged, and would make an empty archive look complete.
+        if listing.start > listing.extent().last {
+            listing.start = 0;
+        }
+        Ok(listing)
+    }
+
+    /// All epochs that are in some segment.
+    #[must_use]
+    pub fn epochs(&self) -> Epochs {
+        span::union(self.windows.iter().chain(&self.pieces).copied())
+    }
+
+    /// The epochs that the archive should have, up to the last one that it has.
+    #[must_use]
+    pub fn extent(&self) -> Span {
+        Span { first: self.start.max(1), last: self.epochs().last().map_or(0, |run| *run.end()) }
+    }
+
+    /// The segment that has `epoch`. Of several, it is the one that reaches furthest.
+    #[must_use]
+    pub fn segment_of(&self, epoch: u64) -> Option<Span> {
+        let has_it = |span: &&Span| span.epochs().contains(&epoch);
+        let whole = self.windows.iter().find(has_it).map(|_| Span::window_of(epoch));
+        whole.or_else(|| self.pieces.iter().filter(has_it).max_by_key(|piece| piece.last).copied())
+    }
+
+    /// The segments that have epochs of `span`: the whole windows in order, and then the pieces.
+    pub fn segments(&self, span: Span) -> impl Iterator<Item = Span> {
+        let runs = self.windows.iter().map(move |run| run.within(span)).filter(|run| run.count() > 0);
+        let windows = runs.flat_map(|run| {
+            let next =
+                move |window: &Span| (window.last < run.last).then(|| Span::window_of(window.last.saturating_add(1)));
+            std::iter::successors(Some(Span::window_of(run.first)), next)
+        });
+        windows.chain(self.pieces.iter().copied().filter(move |piece| piece.within(span).count() > 0))
+    }
+
+    /// Notes that the segment of `span` exists, or that it no longer does.
+    pub(crate) fn set(&mut self, span: Span, exists: bool) {
+        let mut windows = span::union(self.windows.iter().copied());
+        match (span.is_window(), exists) {
+            (true, true) => windows.insert(span.epochs()),
+            (true, false) => windows.remove(span.epochs()),
+            (false, true) => drop(self.pieces.insert(span)),
+            (false, false) => drop(self.pieces.remove(&span)),
+        }
+        self.windows = windows.iter().map(Span::from).collect();
+    }
+}
+
+/// The names in a folder, or none if it does not exist.
+pub(crate) fn names(dir: &Path) -> io::Result<Vec<String>> {
+    match std::fs::read_dir(dir) {
+        Ok(entries) => entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect(),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
+        Err(error) => Err(error),
+    }
+}

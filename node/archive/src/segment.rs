@@ -1,0 +1,159 @@
+//! The segment file: a span of one shard's epochs.
+//!
+//! | part | bytes |
+//! | --- | --- |
+//! | the mark, which ends in the format's version | `smt segment 1` and a line feed |
+//! | the [`Head`] | one [`Frame`] |
+//! | the body of each epoch in which something has happened | one frame each |
+//! | a checksum | BLAKE3 of all bytes before it |
+//!
+//! The checksum proves nothing about the content. It only catches changes to bits that DEFLATE ignores.
+
+use crate::body::{Decided, Expected};
+use crate::error::{ArchiveError, Flaw};
+use crate::frame::{CUT_OFF, Frame, LENGTH_BYTES};
+use crate::head::{HEAD_BYTES_MAX, Head};
+use crate::trust::Trust;
+use smt_ledger::history::Body;
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Read, Write};
+use std::os::unix::fs::FileExt as _;
+use std::path::{Path, PathBuf};
+
+/// The first bytes of a segment file.
+pub const MARK: &[u8] = b"smt segment 1\n";
+
+/// Reads and verifies the mark and the head at the beginning of a segment.
+///
+/// # Errors
+/// As for [`Frame::read`], or the flaw of the head.
+pub fn read_head(source: &mut dyn Read, trust: &Trust) -> io::Result<Head> {
+    let head: Head = Frame::read_first(source, MARK, HEAD_BYTES_MAX)?.unpack(HEAD_BYTES_MAX)?;
+    head.verify(trust)?;
+    Ok(head)
+}
+
+/// The bytes with which the segment of `head` begins.
+#[must_use]
+pub fn beginning(head: &Head) -> Vec<u8> {
+    [MARK, Frame::pack(head).as_bytes()].concat()
+}
+
+/// Writes the parts of a file, and ends it with their checksum.
+pub(crate) struct Summing<W> {
+    output: W,
+    hasher: blake3::Hasher,
+}
+
+impl<W: Write> Summing<W> {
+    pub(crate) fn new(output: W) -> Summing<W> {
+        Summing { output, hasher: blake3::Hasher::new() }
+    }
+
+    pub(crate) fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.hasher.update(bytes);
+        self.output.write_all(bytes)
+    }
+
+    pub(crate) fn finish(mut self) -> io::Result<W> {
+        self.output.write_all(self.hasher.finalize().as_bytes())?;
+        Ok(self.output)
+    }
+}
+
+/// Reads an open file from an offset on. It does not move the file's cursor, so threads can share the file.
+struct ReadAt<'a>(&'a File, u64);
+
+impl Read for ReadAt<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let count = self.0.read_at(buffer, self.1)?;
+        self.1 = self.1.saturating_add(count as u64);
+        Ok(count)
+    }
+}
+
+/// An open segment file with a verified head. It stays readable if the file is deleted.
+#[derive(Debug)]
+pub struct Segment {
+    path: PathBuf,
+    file: File,
+    head: Head,
+    /// Where the frame of each epoch begins.
+    offsets: BTreeMap<u64, u64>,
+    /// Where the checksum begins.
+    end: u64,
+}
+
+impl Segment {
+    /// Opens a file and verifies its head. It reads none of the bodies.
+    ///
+    /// # Errors
+    /// [`ArchiveError::File`], [`ArchiveError::Invalid`].
+    pub fn open(path: &Path, trust: &Trust) -> Result<Segment, ArchiveError> {
+        let (unreadable, invalid) = (ArchiveError::file(path), ArchiveError::invalid(path.display()));
+        let file = File::open(path).map_err(&unreadable)?;
+        let mut source = ReadAt(&file, 0);
+        let head = read_head(&mut source, trust).map_err(&unreadable)?;
+        let (mut offsets, mut end, size) = (BTreeMap::new(), source.1, file.metadata().map_err(&unreadable)?.len());
+        for expected in Expected::all(&head) {
+            let mut length = [0; LENGTH_BYTES];
+            if end.saturating_add(LENGTH_BYTES as u64) > size {
+                return Err(invalid(CUT_OFF));
+            }
+            file.read_exact_at(&mut length, end).map_err(&unreadable)?;
+            offsets.insert(expected.epoch(), end);
+            end = end.saturating_add(LENGTH_BYTES as u64).saturating_add(u32::from_le_bytes(length).into());
+        }
+        if end.saturating_add(blake3::OUT_LEN as u64) != size {
+            return Err(invalid(Flaw::Malformed("it is cut off, or has bytes after its end")));
+        }
+        Ok(Segment { path: path.to_owned(), file, head, offsets, end })
+    }
+
+    /// Its verified head.
+    #[must_use]
+    pub fn head(&self) -> &Head {
+        &self.head
+    }
+
+    /// The frame of an epoch as it is in the file, not verified. Returns `None` if the body is empty.
+    ///
+    /// # Errors
+    /// [`ArchiveError::File`], [`ArchiveError::Invalid`].
+    pub fn frame(&self, epoch: u64) -> Result<Option<Frame>, ArchiveError> {
+        let Some((offset, expected)) = self.offsets.get(&epoch).zip(Expected::of(&self.head, epoch)) else {
+            return Ok(None);
+        };
+        let frame = Frame::read(&mut ReadAt(&self.file, *offset), expected.bytes_max());
+        frame.map(Some).map_err(ArchiveError::file(&self.path))
+    }
+
+    /// Reads and verifies what the cut of an epoch has decided.
+    ///
+    /// # Errors
+    /// [`ArchiveError`], which is `Missing` for an epoch of another segment.
+    pub fn read(&self, epoch: u64) -> Result<Decided, ArchiveError> {
+        let expected = Expected::of(&self.head, epoch).ok_or(ArchiveError::missing(epoch))?;
+        let decided =
+            self.frame(epoch)?.map_or_else(|| expected.verify(Body::default()), |frame| expected.open(&frame));
+        decided.map_err(ArchiveError::invalid(self.path.display()))
+    }
+
+    /// Verifies every byte of the file: all bodies, the signatures of all payers, and the checksum. It calls `visit` with each body.
+    ///
+    /// # Errors
+    /// [`ArchiveError::File`], [`ArchiveError::Invalid`].
+    pub fn verify(&self, trust: &Trust, mut visit: impl FnMut(&Decided)) -> Result<(), ArchiveError> {
+        let (unreadable, invalid) = (ArchiveError::file(&self.path), ArchiveError::invalid(self.path.display()));
+        for epoch in self.offsets.keys() {
+            let decided = self.read(*epoch)?;
+            decided.check_payers(trust).map_err(&invalid)?;
+            visit(&decided);
+        }
+        let (mut hasher, mut checksum) = (blake3::Hasher::new(), [0; blake3::OUT_LEN]);
+        hasher.update_reader(ReadAt(&self.file, 0).take(self.end)).map_err(&unreadable)?;
+        self.file.read_exact_at(&mut checksum, self.end).map_err(&unreadable)?;
+        if hasher.finalize() == checksum { Ok(()) } else { Err(invalid(Flaw::Malformed("its checksum is wrong"))) }
+    }
+}

@@ -1,0 +1,100 @@
+//! Runs of consecutive epochs, and the windows into which an archive divides them.
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use serde::{Deserialize, Serialize};
+use std::fmt;
+use std::ops::RangeInclusive;
+
+/// The epochs of a window. The first window has the epochs 1 to 256, because epoch 0 is the genesis.
+pub const WINDOW_EPOCHS: u64 = 256;
+
+/// A set of epochs, stored as its runs.
+pub type Epochs = rangemap::RangeInclusiveSet<u64>;
+
+/// The epochs from `first` to `last`, both included.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
+)]
+pub struct Span {
+    /// The first epoch.
+    pub first: u64,
+    /// The last epoch.
+    pub last: u64,
+}
+
+impl Span {
+    /// The window that contains `epoch`.
+    #[must_use]
+    pub fn window_of(epoch: u64) -> Span {
+        let before = (epoch.saturating_sub(1) / WINDOW_EPOCHS).saturating_mul(WINDOW_EPOCHS);
+        Span { first: before.saturating_add(1), last: before.saturating_add(WINDOW_EPOCHS) }
+    }
+
+    /// Whether it is a whole window.
+    #[must_use]
+    pub fn is_window(self) -> bool {
+        self == Span::window_of(self.first)
+    }
+
+    /// Whether one file can hold it: it is not empty, and lies within one window.
+    #[must_use]
+    pub fn fits_window(self) -> bool {
+        (1..=self.last).contains(&self.first) && self.last <= Span::window_of(self.first).last
+    }
+
+    /// Its epochs.
+    #[must_use]
+    pub fn epochs(self) -> RangeInclusive<u64> {
+        self.first..=self.last
+    }
+
+    /// The number of its epochs.
+    #[must_use]
+    pub fn count(self) -> u64 {
+        self.last.saturating_add(1).saturating_sub(self.first)
+    }
+
+    /// The epochs that it shares with `other`. The result may be empty.
+    #[must_use]
+    pub fn within(self, other: Span) -> Span {
+        Span { first: self.first.max(other.first), last: self.last.min(other.last) }
+    }
+
+    /// The runs of its epochs that are in `epochs`, oldest first.
+    #[must_use]
+    pub fn among(self, epochs: &Epochs) -> Vec<Span> {
+        match self.count() {
+            0 => Vec::new(),
+            _ => epochs.overlapping(self.epochs()).map(|run| Span::from(run).within(self)).collect(),
+        }
+    }
+
+    /// The runs of its epochs that are not in `epochs`, oldest first.
+    #[must_use]
+    pub fn without(self, epochs: &Epochs) -> Vec<Span> {
+        match self.count() {
+            0 => Vec::new(),
+            _ => epochs.gaps(&self.epochs()).map(|gap| Span::from(&gap)).collect(),
+        }
+    }
+}
+
+/// The set of all epochs of these spans. Empty spans are allowed.
+pub fn union(spans: impl IntoIterator<Item = Span>) -> Epochs {
+    spans.into_iter().filter(|span| span.count() > 0).map(Span::epochs).collect()
+}
+
+impl From<&RangeInclusive<u64>> for Span {
+    fn from(run: &RangeInclusive<u64>) -> Span {
+        Span { first: *run.start(), last: *run.end() }
+    }
+}
+
+impl fmt::Display for Span {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.count() {
+            1 => write!(f, "epoch {}", self.first),
+            _ => write!(f, "epochs {} to {}", self.first, self.last),
+        }
+    }
+}

@@ -1,0 +1,302 @@
+//! The statement of a key's account: everything that it has paid and received between two cuts, with the proof that nothing is left out.
+//!
+//! Proofs of the account under both headers give its balances and seqs, and each line has a path in the history. The seqs prove that the
+//! debits are complete, because a key can only lose money by signing the next one. The sum then proves that the credits are complete, because
+//! each of them is positive.
+//!
+//! A statement file is the mark `smt statement 1` with a line feed, one [`Frame`] with the [`Statement`], and a checksum.
+
+use crate::balances::Balances;
+use crate::error::{ArchiveError, Flaw};
+use crate::folder::{Folder, GoesOn};
+use crate::frame::Frame;
+use crate::head::{Cut, Head};
+use crate::receipt::Paths;
+use crate::span::Span;
+use crate::trust::Trust;
+use borsh::{BorshDeserialize, BorshSerialize};
+use smt_ledger::history::{Body, Fate, SlotProof};
+use smt_ledger::{Account, AccountProof};
+use smt_trie::Key;
+use smt_types::credit::Credit;
+use smt_types::proof::{Record, slot_key};
+use smt_types::{Address, Amount, Canonical as _, Seq, SignedPayment, Slot};
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, Read};
+
+const MARK: &[u8] = b"smt statement 1\n";
+
+/// The most bytes of a statement before compression. A line takes about 1.5 KB.
+const STATEMENT_BYTES_MAX: usize = u32::MAX as usize;
+
+/// What has happened to the account.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub enum Movement {
+    /// It has made this payment, or a key of the same shard has paid it.
+    Payment(SignedPayment),
+    /// It was paid from another shard or by an object, or it has collected fees.
+    Credit(Credit),
+    /// A cut has passed this seq without a payment.
+    Void(Seq),
+}
+
+impl Movement {
+    /// Everything in a body that concerns the key with this address.
+    fn all_of(body: &Body, account: Address) -> impl Iterator<Item = Movement> {
+        let is_its =
+            move |signed: &&SignedPayment| signed.payment.payee == account || signed.payment.payer.address() == account;
+        let credits = body.credits.iter().filter(move |credit| credit.payee == account && credit.has_money());
+        let voids = body.voids.iter().filter(move |slot| slot.payer == account).map(|slot| Movement::Void(slot.seq));
+        body.payments
+            .iter()
+            .filter(is_its)
+            .cloned()
+            .map(Movement::Payment)
+            .chain(credits.cloned().map(Movement::Credit))
+            .chain(voids)
+    }
+
+    /// The seq of `account` that it has used, if any.
+    fn seq_of(&self, account: Address) -> Option<Seq> {
+        match self {
+            Movement::Payment(SignedPayment { payment, .. }) => {
+                (payment.payer.address() == account).then_some(payment.seq)
+            }
+            Movement::Credit(_) => None,
+            Movement::Void(seq) => Some(*seq),
+        }
+    }
+
+    /// What it has added to the balance of `account`, where a payment costs `fee`. Returns `None` if it does not concern that account.
+    fn change(&self, account: Address, fee: Amount) -> Option<i128> {
+        match self {
+            Movement::Payment(SignedPayment { payment, .. }) if payment.payer.address() == account => {
+                Some(i128::from(payment.amount.0).saturating_add(fee.0.into()).saturating_neg())
+            }
+            Movement::Payment(SignedPayment { payment, .. }) => {
+                (payment.payee == account).then_some(payment.amount.0.into())
+            }
+            Movement::Credit(credit) => {
+                (credit.payee == account && credit.has_money()).then_some(credit.amount.0.into())
+            }
+            Movement::Void(_) => Some(0),
+        }
+    }
+
+    /// The key of its leaf in the transaction trie.
+    fn key(&self, payer: Address) -> Key {
+        match self {
+            Movement::Payment(signed) => slot_key(&signed.payment.slot()),
+            Movement::Credit(credit) => Record::Credit(credit.clone()).key(),
+            Movement::Void(seq) => slot_key(&Slot { payer, seq: *seq }),
+        }
+    }
+
+    /// Whether `path` leads to it from the history of `cut`.
+    fn is_proven(&self, payer: Address, path: &SlotProof, Cut { header, parts }: &Cut, trust: &Trust) -> bool {
+        match self {
+            Movement::Payment(signed) => {
+                trust.checker.check(&signed.payment.payer, &signed.payment.id().0, &signed.signature)
+                    && Record::Payment(signed.clone()).check_path(path, parts, header.epoch).is_ok()
+            }
+            Movement::Credit(credit) => Record::Credit(credit.clone()).check_path(path, parts, header.epoch).is_ok(),
+            Movement::Void(seq) => {
+                path.verify(&parts.history, header.epoch, &Slot { payer, seq: *seq }) == Ok(Fate::Void)
+            }
+        }
+    }
+}
+
+/// One line of a statement.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Line {
+    /// What has happened.
+    pub movement: Movement,
+    /// The path to it from the closing header. It also proves the epoch.
+    pub path: SlotProof,
+}
+
+/// The account at one end of a statement.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Boundary {
+    /// The epoch.
+    pub epoch: u64,
+    /// A head that certifies the header of that epoch.
+    pub head: Head,
+    /// The account under that header.
+    pub proof: AccountProof,
+}
+
+impl Boundary {
+    fn of(folder: &Folder, balances: &Balances, account: &Address) -> Result<Boundary, ArchiveError> {
+        let (epoch, trie) = (balances.cut().epoch(), balances.trie().map_err(folder.invalid())?);
+        Ok(Boundary { epoch, head: folder.head_around(epoch)?, proof: trie.account_proof(account) })
+    }
+
+    fn verify(&self, trust: &Trust, account: &Address) -> Result<(&Cut, Account), Flaw> {
+        self.head.verify(trust)?;
+        let cut = self.head.cut(self.epoch).ok_or(Flaw::Chain(self.epoch))?;
+        let proven = self.proof.verify(&cut.header, account).map_err(|_| Flaw::Accounts(self.epoch))?;
+        Ok((cut, proven.account().unwrap_or_default()))
+    }
+}
+
+/// A statement. It proves nothing before [`Statement::verify`].
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Statement {
+    /// The genesis file, so that an auditor needs only its hash.
+    pub genesis: Vec<u8>,
+    /// The address of the key.
+    pub account: Address,
+    /// The last cut before the statement.
+    pub opening: Boundary,
+    /// The last cut of the statement.
+    pub closing: Boundary,
+    /// What has happened in between, by epoch.
+    pub lines: Vec<Line>,
+    /// For each day with lines, heads that begin with the epochs of its first and its last line, in order. Times ascend with the epochs, so
+    /// they prove the day of every line. Proving each line's own time would take a head for each.
+    pub dates: Vec<Head>,
+}
+
+/// What a verified statement proves.
+#[derive(Clone, Debug)]
+pub struct Proven<'a> {
+    /// The last cut before the statement, with the account after it.
+    pub opening: (&'a Cut, Account),
+    /// The last cut of the statement, with the account after it.
+    pub closing: (&'a Cut, Account),
+    /// Everything that has happened in between.
+    pub lines: Vec<ProvenLine<'a>>,
+}
+
+/// A verified line.
+#[derive(Clone, Copy, Debug)]
+pub struct ProvenLine<'a> {
+    /// What has happened.
+    pub movement: &'a Movement,
+    /// The epoch of its cut.
+    pub epoch: u64,
+    /// The beginning of the day of that cut in UTC, in microseconds since 1970.
+    pub day_us: u64,
+    /// What it has added to the balance. It is negative for a payment of the account, and then includes the fee.
+    pub change: i128,
+    /// The balance after this line and all before it. Payments within one epoch have no order, and those that are received are listed first.
+    pub balance: i128,
+}
+
+/// The beginning of the day of a cut.
+fn day_us(cut: &Cut) -> u64 {
+    const DAY_US: u64 = 86_400_000_000;
+    (cut.time_us() / DAY_US).saturating_mul(DAY_US)
+}
+
+impl Statement {
+    /// Makes the statement of a key for the epochs of `span`. It replays the shard from the last checkpoint before them.
+    ///
+    /// # Errors
+    /// [`ArchiveError`], which is `Missing` if the archive has a gap since that checkpoint.
+    pub fn make(folder: &Folder, account: Address, span: Span, goes_on: GoesOn<'_>) -> Result<Statement, ArchiveError> {
+        folder.require(span)?;
+        let invalid = folder.invalid();
+        let mut balances = Balances::at(folder, span.first.saturating_sub(1), goes_on)?;
+        let opening = Boundary::of(folder, &balances, &account)?;
+        let mut paths = Paths::new(opening.head.history_at(opening.epoch).ok_or(ArchiveError::missing(opening.epoch))?);
+        let (mut movements, mut days) = (Vec::new(), BTreeMap::new());
+        for decided in folder.read(span) {
+            let decided = decided?;
+            let mut own: Vec<Movement> = Movement::all_of(&decided.body, account).collect();
+            own.sort_by_key(|movement| movement.seq_of(account));
+            if !own.is_empty() {
+                days.entry(day_us(&decided.cut)).or_insert([decided.cut.epoch(); 2])[1] = decided.cut.epoch();
+            }
+            paths
+                .add(&decided, own.iter().map(|movement| movement.key(account)))
+                .ok_or_else(|| invalid(Flaw::Chain(decided.cut.epoch())))?;
+            movements.extend(own);
+            balances.apply(&decided, folder.trust().fee).map_err(&invalid)?;
+            if !goes_on(decided.cut.epoch()) {
+                return Err(ArchiveError::Interrupted);
+            }
+        }
+        let paths = paths.finish().ok_or_else(|| invalid(Flaw::Chain(span.last)))?;
+        let lines = movements.into_iter().zip(paths).map(|(movement, path)| Line { movement, path }).collect();
+        let head_of = |epoch| {
+            folder
+                .segment_of(epoch)?
+                .head()
+                .slice(Span { first: epoch, last: epoch })
+                .ok_or(ArchiveError::missing(epoch))
+        };
+        let dates =
+            BTreeSet::from_iter(days.into_values().flatten()).into_iter().map(head_of).collect::<Result<_, _>>()?;
+        let closing = Boundary::of(folder, &balances, &account)?;
+        Ok(Statement { genesis: folder.genesis().to_bytes(), account, opening, closing, lines, dates })
+    }
+
+    /// Verifies that the lines are true and complete. `trust` must come from a genesis whose hash the caller has checked.
+    ///
+    /// # Errors
+    /// [`Flaw`] naming the first fault.
+    pub fn verify(&self, trust: &Trust) -> Result<Proven<'_>, Flaw> {
+        let account = self.account;
+        if account.is_object() || self.opening.epoch > self.closing.epoch {
+            return Err(Flaw::Statement("it is not for a key, or it closes before it opens"));
+        }
+        // The closing head goes first, because its hand-overs may show that the opening one has the wrong signers.
+        let closing = self.closing.verify(trust, &account)?;
+        let opening = self.opening.verify(trust, &account)?;
+        let (days, mut leaves, mut lines) = (self.days(trust)?, BTreeSet::new(), Vec::new());
+        let (mut balance, mut next_seq) = (i128::from(opening.1.balance.0), Some(opening.1.next_seq));
+        for Line { movement, path } in &self.lines {
+            let epoch = path.epoch.0;
+            let is_new = epoch > self.opening.epoch && leaves.insert((epoch, movement.key(account)));
+            if !is_new || !movement.is_proven(account, path, closing.0, trust) {
+                return Err(Flaw::Statement("a line is repeated, or is not in the history between its two cuts"));
+            }
+            if let Some(seq) = movement.seq_of(account) {
+                next_seq = seq.next().filter(|_| next_seq == Some(seq));
+            }
+            let change =
+                movement.change(account, trust.fee).ok_or(Flaw::Statement("a line belongs to another account"))?;
+            let (earlier, later) = (days.range(..=epoch).next_back(), days.range(epoch..).next());
+            let day = earlier.zip(later).filter(|((_, earlier), (_, later))| earlier == later);
+            let day_us = *day.ok_or(Flaw::Statement("the date of a line is not proven"))?.0.1;
+            balance = balance.saturating_add(change);
+            lines.push(ProvenLine { movement, epoch, day_us, change, balance });
+        }
+        if !lines.is_sorted_by_key(|line| (line.epoch, line.movement.seq_of(account))) {
+            return Err(Flaw::Statement("its lines are not in order"));
+        }
+        if next_seq != Some(closing.1.next_seq) {
+            return Err(Flaw::Statement("it leaves out a payment that the account has made"));
+        }
+        if balance != i128::from(closing.1.balance.0) {
+            return Err(Flaw::Statement("it leaves out a payment that the account has received"));
+        }
+        Ok(Proven { opening, closing, lines })
+    }
+
+    /// The day of each epoch that `dates` prove.
+    fn days(&self, trust: &Trust) -> Result<BTreeMap<u64, u64>, Flaw> {
+        let day = |head: &Head| {
+            head.verify(trust)?;
+            Ok((head.span.first, day_us(head.cut(head.span.first).ok_or(Flaw::Chain(head.span.first))?)))
+        };
+        self.dates.iter().map(day).collect()
+    }
+
+    /// The bytes of its file.
+    #[must_use]
+    pub fn to_file(&self) -> Vec<u8> {
+        Frame::pack(self).to_file(MARK)
+    }
+
+    /// Reads a statement file, without verifying it.
+    ///
+    /// # Errors
+    /// As for [`Frame::read`].
+    pub fn read(source: &mut dyn Read) -> io::Result<Statement> {
+        Frame::read_file(source, MARK, STATEMENT_BYTES_MAX)
+    }
+}

@@ -1,0 +1,88 @@
+//! What a reader of an archive trusts: the genesis, and the committees that hand-overs have proven since.
+
+use crate::error::Flaw;
+use crate::lock;
+use smt_consensus::Network;
+use smt_types::header::HeaderSignature;
+use smt_types::{Amount, CachedChecker, Checker, Committee, Epoch, HandOver, ShardAddress, SnapshotHeader, Succession};
+use std::sync::{Arc, Mutex};
+
+/// The root of trust for one shard.
+pub struct Trust {
+    /// The shard's header of epoch 0.
+    pub genesis: SnapshotHeader,
+    /// The fee of a payment, which the genesis fixes.
+    pub fee: Amount,
+    first: Arc<Committee>,
+    /// The longest succession seen. No header counts that is signed by a committee which had closed by it.
+    known: Mutex<Succession>,
+    /// The succession of the last verified header. Most segments have the same hand-overs as the one before, so they are verified once.
+    last: Mutex<Succession>,
+    /// Verifies all signatures.
+    pub(crate) checker: Box<dyn Checker>,
+}
+
+impl Trust {
+    /// Trusts only the genesis. Returns `None` if the network has no such shard.
+    #[must_use]
+    pub fn new(network: &Network, shard: ShardAddress) -> Option<Trust> {
+        let first = network.committee(shard)?.clone();
+        let genesis = network.genesis_headers.get(usize::try_from(shard.index()).ok()?)?.clone();
+        let [known, last] = [(); 2].map(|()| Mutex::new(Succession::new(first.clone())));
+        Some(Trust {
+            genesis,
+            fee: network.limits.fee(),
+            first,
+            known,
+            last,
+            checker: Box::new(CachedChecker::default()),
+        })
+    }
+
+    /// The same with other signature schemes, such as the simulator's.
+    #[must_use]
+    pub fn with_checker(self, checker: impl Checker + 'static) -> Trust {
+        Trust { checker: Box::new(checker), ..self }
+    }
+
+    /// The shard.
+    #[must_use]
+    pub fn shard(&self) -> ShardAddress {
+        self.genesis.shard
+    }
+
+    /// Adopts a verified succession if it continues the known one.
+    pub fn learn(&self, succession: &Succession) {
+        let mut known = lock(&self.known);
+        if succession.committees().rev().skip(1).any(|committee| committee == known.newest()) {
+            known.clone_from(succession);
+        }
+    }
+
+    /// Whether the committee of this header is known to have closed. Its keys may have leaked since, so its signatures prove less than a
+    /// chain of headers that leads to a later committee.
+    #[must_use]
+    pub fn has_closed(&self, header: &SnapshotHeader) -> bool {
+        lock(&self.known).hand_over_after(header.epoch).is_some()
+    }
+
+    /// Verifies that a quorum of the committee of its epoch has signed `header`. `hand_overs` lead from the genesis to that committee.
+    ///
+    /// # Errors
+    /// [`Flaw`] naming the first fault.
+    pub fn check(
+        &self,
+        header: &SnapshotHeader,
+        signatures: &[HeaderSignature],
+        hand_overs: &[HandOver],
+    ) -> Result<(), Flaw> {
+        let mut last = lock(&self.last);
+        if !last.hand_overs().eq(hand_overs) {
+            *last = Succession::verify(self.first.clone(), hand_overs, &*self.checker).map_err(Flaw::HandOver)?;
+            self.learn(&last);
+        }
+        header.check_quorum(signatures, last.newest(), &*self.checker).map_err(Flaw::Certificate)?;
+        let Epoch(epoch) = header.epoch;
+        if lock(&self.known).at(header.epoch) == last.newest() { Ok(()) } else { Err(Flaw::OtherCommittee(epoch)) }
+    }
+}

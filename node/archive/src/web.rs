@@ -1,0 +1,120 @@
+//! Reads an archive that a plain web server publishes.
+
+use crate::balances::Balances;
+use crate::error::{ArchiveError, Flaw};
+use crate::folder::{Folder, GENESIS, GoesOn};
+use crate::head::Head;
+use crate::listing::{INDEX, Listing, checkpoint_name, segment_name};
+use crate::span::Span;
+use smt_base::durable::read_from;
+use smt_types::ShardAddress;
+use smt_types::genesis::MAX_GENESIS_BYTES;
+use std::io::{self, Read};
+use std::time::Duration;
+
+/// The longest `index.json`.
+const INDEX_BYTES_MAX: usize = 16 << 20;
+
+/// The time limit for connecting, for the beginning of a response, and for the whole of a small file.
+const PATIENCE: Duration = Duration::from_secs(20);
+
+/// The time limit for a large file. A segment of a busy shard has some hundred megabytes.
+const DOWNLOAD_PATIENCE: Duration = Duration::from_secs(1800);
+
+/// The URL of a published archive.
+#[derive(Clone, Debug)]
+pub struct Mirror {
+    url: String,
+    agent: ureq::Agent,
+}
+
+impl Mirror {
+    /// The archive whose `genesis.bin` is directly under `url`.
+    ///
+    /// # Errors
+    /// The rule that the URL breaks.
+    pub fn new(url: &str) -> Result<Mirror, &'static str> {
+        let parsed = url.parse::<ureq::http::Uri>().ok().filter(|uri| uri.host().is_some() && uri.query().is_none());
+        if !parsed.is_some_and(|uri| matches!(uri.scheme_str(), Some("http" | "https"))) {
+            return Err("must be the URL of a folder, such as https://example.org/archive");
+        }
+        let config = ureq::Agent::config_builder()
+            .tls_config(smt_api::client::tls())
+            .timeout_connect(Some(PATIENCE))
+            .timeout_recv_response(Some(PATIENCE));
+        Ok(Mirror { url: url.trim_end_matches('/').to_owned(), agent: config.build().new_agent() })
+    }
+
+    /// The bytes of its genesis file, not verified.
+    ///
+    /// # Errors
+    /// [`ArchiveError::Fetch`].
+    pub fn genesis(&self) -> Result<Vec<u8>, ArchiveError> {
+        self.get_all(&format!("{}/{GENESIS}", self.url), MAX_GENESIS_BYTES, DOWNLOAD_PATIENCE)
+    }
+
+    /// The files that it claims to have for a shard. Returns `None` if it does not publish that shard.
+    ///
+    /// # Errors
+    /// [`ArchiveError::Fetch`], [`ArchiveError::Invalid`].
+    pub fn listing(&self, shard: ShardAddress) -> Result<Option<Listing>, ArchiveError> {
+        let url = self.url_of(shard, INDEX);
+        let bytes = match self.get_all(&url, INDEX_BYTES_MAX, PATIENCE) {
+            Err(ArchiveError::Fetch { source, .. }) if source.kind() == io::ErrorKind::NotFound => return Ok(None),
+            bytes => bytes?,
+        };
+        let listing = serde_json::from_slice(&bytes)
+            .ok()
+            .filter(|listing: &Listing| listing.pieces.iter().all(|piece| piece.fits_window()));
+        listing.map(Some).ok_or_else(|| ArchiveError::invalid(url)(Flaw::Malformed("it is no list of segments")))
+    }
+
+    /// Copies one segment into `folder`. `accept` may refuse it by its head.
+    ///
+    /// # Errors
+    /// [`ArchiveError`]. The folder is unchanged then.
+    pub fn copy_segment(
+        &self,
+        folder: &Folder,
+        span: Span,
+        goes_on: GoesOn<'_>,
+        accept: impl FnOnce(&Head) -> Result<(), Flaw>,
+    ) -> Result<Span, ArchiveError> {
+        let url = self.url_of(folder.trust().shard(), &segment_name(span));
+        let accept = |head: &Head| if head.span == span { accept(head) } else { Err(Flaw::OtherSpan(head.span)) };
+        folder.copy(&mut io::BufReader::new(self.get(&url, DOWNLOAD_PATIENCE)?), &url, goes_on, accept)
+    }
+
+    /// Copies one checkpoint into `folder`, which must have the cut of its epoch.
+    ///
+    /// # Errors
+    /// [`ArchiveError`]. The folder is unchanged then.
+    pub fn copy_checkpoint(&self, folder: &Folder, epoch: u64) -> Result<(), ArchiveError> {
+        let (cut, url) = (folder.cut(epoch)?, self.url_of(folder.trust().shard(), &checkpoint_name(epoch)));
+        Balances::read(&mut self.get(&url, DOWNLOAD_PATIENCE)?, cut).map_err(ArchiveError::fetch(&url))?.save(folder)
+    }
+
+    fn url_of(&self, shard: ShardAddress, name: &str) -> String {
+        format!("{}/{shard}/{name}", self.url)
+    }
+
+    fn get_all(&self, url: &str, bytes_max: usize, patience: Duration) -> Result<Vec<u8>, ArchiveError> {
+        read_from(self.get(url, patience)?, bytes_max).map_err(ArchiveError::fetch(url))
+    }
+
+    fn get(&self, url: &str, patience: Duration) -> Result<impl Read + use<>, ArchiveError> {
+        let response = self.agent.get(url).config().timeout_recv_body(Some(patience)).build().call();
+        let response = response.map_err(|error| match error {
+            // Object stores answer 403 for a file that does not exist.
+            ureq::Error::StatusCode(403 | 404) => io::Error::new(io::ErrorKind::NotFound, error),
+            other => other.into_io(),
+        });
+        Ok(response.map_err(ArchiveError::fetch(url))?.into_body().into_reader())
+    }
+}
+
+impl std::fmt::Display for Mirror {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.url)
+    }
+}

@@ -1,0 +1,70 @@
+//! A statement verifies only if it is true and complete.
+
+use crate::support::{Shard, busy_lab};
+use smt_archive::statement::{Movement, Statement};
+use smt_archive::{Flaw, Span};
+use smt_types::Amount;
+
+fn statement(shard: &Shard, owner: usize, span: Span) -> Statement {
+    let owner = shard.shape.owners.iter().filter(|owner| owner.shard == shard.address).nth(owner).unwrap();
+    Statement::make(&shard.archive(4).folder, owner.address, span, &|_| true).unwrap()
+}
+
+#[test]
+fn a_statement_has_the_balances_and_every_line() {
+    let lab = busy_lab();
+    let shard = Shard::of(&lab);
+    let file = statement(&shard, 0, shard.span()).to_file();
+    let read = Statement::read(&mut file.as_slice()).unwrap();
+    let proven = read.verify(&shard.trust()).unwrap();
+    assert_eq!(proven.closing.1.balance, Amount(lab.balance(0, &read.account)));
+    let mut changes = Vec::from_iter(proven.lines.iter().map(|line| line.change));
+    changes.sort_unstable();
+    assert_eq!(changes, Vec::from_iter((-10..=-5).chain([0]).chain(20..26).chain(30..36)));
+}
+
+#[test]
+fn any_two_cuts_bound_a_statement() {
+    let shard = Shard::of(&busy_lab());
+    let (all, archive) = (shard.span(), shard.archive(4));
+    let account = statement(&shard, 0, all).account;
+    let lines = |span| {
+        Statement::make(&archive.folder, account, span, &|_| true).unwrap().verify(&shard.trust()).unwrap().lines.len()
+    };
+    for middle in 0..=all.last {
+        assert_eq!(lines(Span { last: middle, ..all }) + lines(Span { first: middle + 1, ..all }), lines(all));
+    }
+}
+
+#[test]
+fn a_statement_with_other_lines_is_refused() {
+    let shard = Shard::of(&busy_lab());
+    let (all, trust) = (shard.span(), shard.trust());
+    let whole = statement(&shard, 0, all);
+    let refuses = |forged: Statement, what: &str| {
+        assert!(matches!(forged.verify(&trust), Err(Flaw::Statement(_))), "accepted: {what}")
+    };
+    let edited = |edit: &dyn Fn(&mut Statement)| {
+        let mut forged = whole.clone();
+        edit(&mut forged);
+        forged
+    };
+    for index in 0..whole.lines.len() {
+        refuses(edited(&|forged| drop(forged.lines.remove(index))), "a line is left out");
+        refuses(edited(&|forged| forged.lines.insert(index, whole.lines[index].clone())), "a line is repeated");
+        refuses(edited(&|forged| forged.lines[index].path.epoch.0 += 1), "a line has another epoch");
+        let raise = |forged: &mut Statement| match &mut forged.lines[index].movement {
+            Movement::Payment(signed) => signed.payment.amount.0 += 1,
+            Movement::Credit(credit) => credit.amount.0 += 1,
+            Movement::Void(seq) => seq.0 += 1,
+        };
+        refuses(edited(&raise), "a line has another amount");
+    }
+    refuses(edited(&|forged| forged.lines.reverse()), "the lines are in another order");
+    refuses(edited(&|forged| forged.dates.clear()), "the dates are not proven");
+    let later = statement(&shard, 0, Span { first: 4, ..all });
+    refuses(Statement { opening: later.opening, ..whole.clone() }, "it has lines from before its opening");
+    let other = statement(&shard, 1, all);
+    refuses(Statement { lines: whole.lines.clone(), ..other.clone() }, "it has the lines of another account");
+    assert!(Statement { account: other.account, ..whole }.verify(&trust).is_err());
+}

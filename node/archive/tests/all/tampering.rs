@@ -1,0 +1,189 @@
+//! Changing, dropping, adding or reordering anything in a segment is detected, even if the forger mends the checksum.
+
+use crate::support::{Shard, busy_lab};
+use borsh::BorshDeserialize;
+use smt_archive::body::Expected;
+use smt_archive::frame::Frame;
+use smt_archive::listing::segment_name;
+use smt_archive::{ArchiveError, Head, Segment, Span, segment};
+use smt_ledger::history::Body;
+use smt_types::Bounded;
+use smt_types::codec::to_bytes;
+
+/// Writes segments as a forger would.
+struct Forger {
+    shard: Shard,
+    head: Head,
+    bodies: Vec<Body>,
+    file: tempfile::NamedTempFile,
+}
+
+impl Forger {
+    fn new() -> Forger {
+        let shard = Shard::of(&busy_lab());
+        let head = shard.head(shard.span());
+        let bodies: Vec<Body> = Expected::all(&head).map(|expected| shard.body(expected.epoch())).collect();
+        assert!(bodies.iter().any(|body| !body.voids.is_empty()) && !head.hand_overs.is_empty());
+        assert!(bodies.iter().any(|body| body.payments.len() > 1 && body.entries.len() > 1));
+        assert!(bodies.iter().any(|body| body.credits.len() > 1));
+        let forger = Forger { shard, head, bodies, file: tempfile::NamedTempFile::new().unwrap() };
+        assert!(forger.is_accepted(&forger.head, &forger.bodies));
+        forger
+    }
+
+    fn verifies(&self, bytes: &[u8]) -> bool {
+        std::fs::write(self.file.path(), bytes).unwrap();
+        let trust = self.shard.trust();
+        match Segment::open(self.file.path(), &trust).and_then(|segment| segment.verify(&trust, |_| ())) {
+            Ok(()) => true,
+            Err(ArchiveError::Invalid { .. }) => false,
+            Err(other) => panic!("a forgery is reported as this: {other}"),
+        }
+    }
+
+    fn is_accepted(&self, head: &Head, bodies: &[Body]) -> bool {
+        let mut bytes = segment::beginning(head);
+        bodies.iter().for_each(|body| bytes.extend(Frame::pack(body).as_bytes()));
+        bytes.extend(blake3::hash(&bytes).as_bytes());
+        self.verifies(&bytes)
+    }
+
+    fn refuses_body(&self, index: usize, forged: Body, what: &str) {
+        let mut bodies = self.bodies.clone();
+        bodies[index] = forged;
+        assert!(!self.is_accepted(&self.head, &bodies), "accepted in body {index}: {what}");
+    }
+}
+
+/// All lists that differ from `list` by one dropped, repeated or swapped element, or by one of `others` at any position.
+fn rearranged<T: Clone + PartialEq>(list: &[T], others: &[T]) -> Vec<Vec<T>> {
+    let mut all = Vec::new();
+    let mut edit = |change: &dyn Fn(&mut Vec<T>)| {
+        let mut changed = list.to_vec();
+        change(&mut changed);
+        all.extend((changed != list).then_some(changed));
+    };
+    for index in 0..list.len() {
+        edit(&|list| drop(list.remove(index)));
+        (0..index).for_each(|other| edit(&|list| list.swap(index, other)));
+    }
+    for index in 0..=list.len() {
+        list.iter().chain(others).for_each(|added| edit(&|list| list.insert(index, added.clone())));
+    }
+    all
+}
+
+/// The values that differ from the one in `bytes` by one bit of one byte, with the offset of that byte.
+fn flipped<T: BorshDeserialize>(bytes: Vec<u8>) -> impl Iterator<Item = (usize, T)> {
+    (0..bytes.len()).filter_map(move |offset| {
+        let mut changed = bytes.clone();
+        changed[offset] ^= 1 << (offset % 8);
+        Some((offset, borsh::from_slice(&changed).ok()?))
+    })
+}
+
+#[test]
+fn any_change_to_the_bytes_of_a_file_is_detected() {
+    let forger = Forger::new();
+    let span = Span { first: 1, last: 2 };
+    let archive = forger.shard.archive(span.last);
+    let bytes = std::fs::read(archive.folder.path(&segment_name(span))).unwrap();
+    assert!(forger.verifies(&bytes));
+    for offset in 0..bytes.len() {
+        let (before, after) = bytes.split_at(offset);
+        let changed = [before, &[after[0] ^ (1 << (offset % 8))], &after[1..]].concat();
+        for forged in [changed, before.to_vec(), [before, &after[1..]].concat(), [before, &[0], after].concat()] {
+            assert!(!forger.verifies(&forged), "a change at byte {offset} is accepted");
+        }
+    }
+    assert!(!forger.verifies(&[&bytes[..], &[0]].concat()));
+}
+
+#[test]
+fn any_changed_field_of_a_head_is_detected() {
+    let shard = Shard::of(&busy_lab());
+    let last = shard.span().last;
+    let head = shard.head(Span { first: last - 2, last });
+    assert!(head.verify(&shard.trust()).is_ok() && !head.hand_overs.is_empty());
+    // A shorter span is a true head too, and the name of the file catches it.
+    let accepted = flipped::<Head>(to_bytes(&head))
+        .filter(|(_, forged)| forged.span == head.span && forged.verify(&shard.trust()).is_ok());
+    assert_eq!(Vec::from_iter(accepted.map(|(offset, _)| offset)), [0usize; 0], "changes at these bytes are accepted");
+}
+
+#[test]
+fn any_changed_field_of_a_body_is_detected() {
+    let forger = Forger::new();
+    let trust = forger.shard.trust();
+    for (expected, body) in Expected::all(&forger.head).zip(&forger.bodies) {
+        let is_accepted = |forged| expected.verify(forged).and_then(|decided| decided.check_payers(&trust)).is_ok();
+        let accepted = flipped::<Body>(to_bytes(body)).filter(|(_, forged)| is_accepted(forged.clone()));
+        assert_eq!(
+            Vec::from_iter(accepted.map(|(offset, _)| offset)),
+            [0usize; 0],
+            "changes at these bytes of {body:?} are accepted"
+        );
+    }
+}
+
+#[test]
+fn dropping_adding_or_reordering_any_record_is_detected() {
+    let forger = Forger::new();
+    for (index, body) in forger.bodies.iter().enumerate() {
+        // Records that are added come from other epochs, so they are true and signed.
+        let others = forger.bodies.iter().filter(|other| *other != body);
+        macro_rules! rearrange {
+            ($($list:ident),*) => {$(
+                let foreign = Vec::from_iter(others.clone().filter_map(|other| other.$list.first().cloned()));
+                for $list in rearranged(&body.$list, &foreign) {
+                    forger.refuses_body(index, Body { $list, ..body.clone() }, stringify!($list));
+                }
+            )*};
+        }
+        rearrange!(payments, voids, credits, entries);
+        for (number, entry) in body.entries.iter().enumerate() {
+            for items in rearranged(&entry.items, &[]) {
+                let mut forged = body.clone();
+                forged.entries[number].items = items;
+                forger.refuses_body(index, forged, "items");
+            }
+            for outcomes in rearranged(&entry.outcomes, &Vec::from_iter(body.outcomes().cloned())) {
+                let mut forged = body.clone();
+                forged.entries[number].outcomes = outcomes;
+                forger.refuses_body(index, forged, "outcomes");
+            }
+        }
+    }
+}
+
+#[test]
+fn dropping_adding_or_reordering_epochs_or_signatures_is_detected() {
+    let forger = Forger::new();
+    let Forger { head, bodies, .. } = &forger;
+    for bodies in rearranged(bodies, &[Body::default()]) {
+        assert!(!forger.is_accepted(head, &bodies));
+    }
+    macro_rules! rearrange {
+        ($($list:ident),*) => {$(
+            for $list in rearranged(&head.$list, &[]) {
+                let forged = Head { $list: Bounded::truncated($list), ..head.clone() };
+                // Any quorum certifies a header.
+                let is_a_quorum = forged.signatures.len() == 2 && head.signatures.len() == 3;
+                assert!(is_a_quorum || forged.verify(&forger.shard.trust()).is_err(), stringify!($list));
+            }
+        )*};
+    }
+    rearrange!(summaries, signatures, hand_overs);
+}
+
+#[test]
+fn a_segment_of_another_shard_is_refused() {
+    let lab = busy_lab();
+    let (own, other) = (
+        Shard::of(&lab),
+        Shard { address: lab.places[3].id.shard, store: lab.places[3].store.clone(), ..Shard::of(&lab) },
+    );
+    for first in [1, 3] {
+        assert!(other.head(Span { first, last: 4 }).verify(&own.trust()).is_err());
+    }
+}

@@ -1,0 +1,95 @@
+//! Serves indexers everything that the shard has decided, page by page.
+
+use crate::context;
+use crate::getters::{self, Turn};
+use crate::node::{self, Node};
+use smt_api::error::RpcError;
+use smt_api::schema::{EpochRows, EpochsQuery};
+use smt_api::wire::Decimal;
+use smt_archive::rows::{Row, rows};
+use smt_archive::{ArchiveError, Span};
+use smt_replica::past::Past;
+use smt_types::{Epoch, Genesis};
+
+/// A page gets no further row once its JSON has about so many bytes.
+const PAGE_BYTES: usize = 1 << 20;
+
+/// About the bytes of a row in JSON, without its fields of variable length.
+const ROW_BYTES: usize = 400;
+
+/// The most epochs of a page, which bounds the work for empty ones.
+const EPOCHS_MAX: usize = 256;
+
+/// Answers `smt_getEpochs` from this node's store and archive.
+pub(crate) async fn get_epochs(node: &Node, params: EpochsQuery) -> Result<EpochRows, RpcError> {
+    let first = params.epoch.0;
+    let empty = EpochRows { next_epoch: params.epoch, next_skip: params.skip.unwrap_or(0), ..EpochRows::default() };
+    let Ok(last) = tokio::time::timeout_at(context::deadline(), until_certified(node, first)).await else {
+        return node.check_fresh().map(|()| empty);
+    };
+    let (handle, genesis) = (node.handle.clone(), node.view.genesis.clone());
+    let page = getters::run(Turn::Epochs, move || read(&handle.past, &genesis, Span { first, last }, empty)).await?;
+    page.map_err(|error| match error {
+        ArchiveError::Missing(_) => {
+            node::pruned(&format!("this node does not have epoch {first}"), first_readable(&node.handle.past))
+        }
+        other => node::archive_error(other),
+    })
+}
+
+/// The first epoch from which on this node can serve every one.
+fn first_readable(past: &Past) -> Epoch {
+    Epoch((&past.in_store() | &past.searchable()).last().map_or(0, |run| *run.start()))
+}
+
+/// Waits until a header of `epoch` or of a later one is certified. Returns the newest such epoch.
+async fn until_certified(node: &Node, epoch: u64) -> u64 {
+    loop {
+        let mut headers = node.handle.events.headers();
+        if let Some(newest) = node.handle.past.in_store().last().map(|run| *run.end()).filter(|newest| *newest >= epoch)
+        {
+            return newest;
+        }
+        // The headers of other shards come this way too.
+        while headers.recv().await.is_ok_and(|certified| !node.is_in(certified.header.shard)) {}
+    }
+}
+
+/// Adds the rows of `span` to a page that points to its first epoch.
+fn read(past: &Past, genesis: &Genesis, span: Span, mut page: EpochRows) -> Result<EpochRows, ArchiveError> {
+    let mut bytes = 0usize;
+    for epoch in span.epochs().take(EPOCHS_MAX) {
+        let decided = match past.read(epoch) {
+            Ok(decided) => decided,
+            // The next request begins at the gap, and gets the error.
+            Err(_) if epoch > span.first => break,
+            Err(error) => return Err(error),
+        };
+        for row in rows(&decided, genesis, page.next_skip as usize) {
+            if bytes >= PAGE_BYTES {
+                return Ok(page);
+            }
+            bytes = bytes.saturating_add(ROW_BYTES).saturating_add(add(&mut page, row).saturating_mul(2));
+            page.next_skip = page.next_skip.saturating_add(1);
+        }
+        (page.next_epoch, page.next_skip) = (Decimal(epoch.saturating_add(1)), 0);
+    }
+    Ok(page)
+}
+
+/// Adds a row to its list. Returns the bytes of its fields of variable length.
+fn add(page: &mut EpochRows, row: Row) -> usize {
+    match row {
+        Row::Payment(row) => page.payments.push_mut(row).memo.0.len(),
+        Row::Credit(row) => page.credits.push_mut(row).memo.0.len(),
+        Row::Event(row) => page.events.push_mut(row).value.0.len(),
+        Row::Operation(row) => {
+            let row = page.operations.push_mut(row);
+            row.arguments.iter().chain(&row.answer).map(|bytes| bytes.0.len()).sum()
+        }
+        Row::Void(row) => {
+            page.voids.push(row);
+            0
+        }
+    }
+}

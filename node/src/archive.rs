@@ -1,0 +1,56 @@
+//! `smt-node archive`: works with the files of an archive, without a node.
+//!
+//! | module | commands |
+//! | --- | --- |
+//! | `common` | what they share: the archive's genesis, dates, and progress |
+//! | `verify`, `fetch`, `prune` | keep an archive sound, complete and small |
+//! | `export` | writes tables for other programs |
+//! | `audit` | `receipt`, `statement` and `verify-statement` |
+
+mod audit;
+mod common;
+mod export;
+mod fetch;
+mod prune;
+mod verify;
+
+use clap::{Args, Subcommand};
+
+/// Verify, copy, prune and export the history that a node keeps with `--archive`.
+///
+/// An archive is a directory of files that never change. These commands need no node, and trust nothing but the genesis hash. They can run
+/// while a node is writing the archive.
+#[derive(Debug, Args)]
+pub struct ArchiveCommand {
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    Verify(verify::Verify),
+    Fetch(fetch::Fetch),
+    Prune(prune::Prune),
+    Export(export::Export),
+    Receipt(audit::MakeReceipt),
+    Statement(audit::MakeStatement),
+    VerifyStatement(audit::VerifyStatement),
+}
+
+impl ArchiveCommand {
+    /// Runs the command.
+    ///
+    /// # Errors
+    /// Files that cannot be read or written, and data that is missing or fails a check.
+    pub fn run(&self) -> anyhow::Result<()> {
+        match &self.action {
+            Action::Verify(verify) => verify.run(),
+            Action::Fetch(fetch) => fetch.run(),
+            Action::Prune(prune) => prune.run(),
+            Action::Export(export) => export.run(),
+            Action::Receipt(receipt) => receipt.run(),
+            Action::Statement(statement) => statement.run(),
+            Action::VerifyStatement(verify) => verify.run(),
+        }
+    }
+}

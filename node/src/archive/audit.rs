@@ -1,0 +1,206 @@
+//! `smt-node archive receipt`, `statement` and `verify-statement`: proofs for somebody who has no archive.
+
+use super::common::{Dates, Local, Pinned, Progress, check_new, digest, explain, print};
+use crate::admin::table::columns;
+use anyhow::{Context as _, anyhow, bail, ensure};
+use clap::Args;
+use serde_json::{Value, json};
+use smt_archive::rows::time_text;
+use smt_archive::statement::{Movement, ProvenLine, Statement};
+use smt_archive::{ArchiveError, Cut, Folder, Span, receipt};
+use smt_types::credit::Credit;
+use smt_types::proof::{Account, HistoryReceipt, Record};
+use smt_types::{Canonical as _, Digest};
+use std::path::{Path, PathBuf};
+
+/// Write the receipt of an archived payment or operation.
+///
+/// `smt-node receipt verify` and the client libraries verify it with the genesis alone.
+#[derive(Debug, Args)]
+pub(super) struct MakeReceipt {
+    #[command(flatten)]
+    archive: Local,
+    /// The id of the payment or operation
+    #[arg(value_parser = digest)]
+    id: Digest,
+    /// Its epoch, as an export shows it. Without this flag, the command searches the whole archive
+    #[arg(long, value_name = "N")]
+    epoch: Option<u64>,
+    /// The file to write. An existing file is not overwritten
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+}
+
+impl MakeReceipt {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
+        check_new(&self.out)?;
+        let (mut arrival, mut gaps) = (None, String::new());
+        for folder in self.archive.folders()? {
+            let (shard, listing) = (folder.trust().shard(), folder.listing());
+            let span = self
+                .epoch
+                .map_or(listing.extent(), |epoch| Span { first: epoch, last: epoch }.within(listing.extent()));
+            gaps.extend(span.without(&listing.epochs()).iter().map(|gap| format!("; shard {shard} lacks {gap}")));
+            let Some(found) = self.search(&folder, span).map_err(|error| explain(&folder, error))? else { continue };
+            // The payer's shard has the payment with its signature, so that is the better receipt.
+            if !matches!(&found.record, Record::Credit(credit) if !shard.contains(&credit.payer)) {
+                return self.write(&found);
+            }
+            arrival = Some(found);
+        }
+        let place = self.epoch.map_or(String::new(), |epoch| format!(" in epoch {epoch}"));
+        self.write(
+            &arrival.with_context(|| format!("the archive has no payment or operation {}{place}{gaps}", self.id))?,
+        )
+    }
+
+    fn search(&self, folder: &Folder, span: Span) -> Result<Option<HistoryReceipt>, ArchiveError> {
+        let progress = Progress::new("searching", folder, span.last);
+        for epoch in span.among(&folder.listing().epochs()).into_iter().flat_map(Span::epochs) {
+            let segment = folder.segment_of(epoch)?;
+            let decided = segment.read(epoch)?;
+            if let Some(record) = decided.body.record(&self.id) {
+                decided.check_payers(folder.trust()).map_err(folder.invalid())?;
+                return Ok(receipt::receipt(segment.head(), &decided, record));
+            }
+            progress.reach(epoch);
+        }
+        Ok(None)
+    }
+
+    fn write(&self, receipt: &HistoryReceipt) -> anyhow::Result<()> {
+        write(&self.out, &receipt.to_bytes())?;
+        let (shard, epoch) = (receipt.header.shard, receipt.proof.slot.epoch);
+        print(&format!("{} is in epoch {epoch} of shard {shard}; its receipt is in {}", self.id, self.out.display()))
+    }
+}
+
+fn write(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+    smt_base::durable::create(path, bytes).with_context(|| format!("writing {}", path.display()))
+}
+
+/// Write the statement of a key's account for a range of dates, and print it.
+///
+/// The file proves the opening and the closing balance, each payment in between, and that none is left out. It shows nothing about the other
+/// payments of the shard.
+#[derive(Debug, Args)]
+pub(super) struct MakeStatement {
+    /// The archive's directory
+    dir: PathBuf,
+    /// The account's address
+    address: String,
+    #[command(flatten)]
+    pinned: Pinned,
+    #[command(flatten)]
+    dates: Dates,
+    /// The file to write. An existing file is not overwritten
+    #[arg(long, value_name = "FILE")]
+    out: PathBuf,
+    /// Print one line of JSON
+    #[arg(long)]
+    json: bool,
+}
+
+impl MakeStatement {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
+        check_new(&self.out)?;
+        let known = self.pinned.open(&self.dir)?;
+        let account = smt_api::convert::address(&self.address.clone().into(), known.genesis.hrp())
+            .map_err(|error| anyhow!(error.message))?;
+        if account.is_object() {
+            bail!(
+                "that is an object, which has no seqs to prove a statement complete. `smt-node archive export postings` lists its payments"
+            );
+        }
+        let shard = account.shard(known.genesis.level);
+        let folder = known.folder(&self.dir, shard)?;
+        ensure!(
+            folder.listing().extent().last > 0,
+            "the account lives in shard {shard}, and {} has no segments of it",
+            self.dir.display()
+        );
+        let span = self.dates.span(&folder)?;
+        let progress = Progress::new("replaying", &folder, span.last);
+        let statement = Statement::make(&folder, account, span, &|epoch| progress.reach(epoch))
+            .map_err(|error| explain(&folder, error))?;
+        drop(progress);
+        let report = report(&statement, &self.pinned, &self.dir, self.json)?;
+        write(&self.out, &statement.to_file())?;
+        print(&report)
+    }
+}
+
+/// Verify a statement offline, and print it.
+///
+/// The exit code is 1 unless every line is true and none is left out. Compare the times of the opening and the closing balance with the
+/// dates that you have asked for.
+#[derive(Debug, Args)]
+pub(super) struct VerifyStatement {
+    /// The statement
+    file: PathBuf,
+    #[command(flatten)]
+    pinned: Pinned,
+    /// Print one line of JSON
+    #[arg(long)]
+    json: bool,
+}
+
+impl VerifyStatement {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
+        let read = std::fs::File::open(&self.file).and_then(|mut file| Statement::read(&mut file));
+        let statement = read.map_err(ArchiveError::file(&self.file))?;
+        print(&report(&statement, &self.pinned, &self.file, self.json)?)
+    }
+}
+
+/// Verifies a statement from `origin`, and shows what it proves.
+fn report(statement: &Statement, pinned: &Pinned, origin: &Path, as_json: bool) -> anyhow::Result<String> {
+    let known = pinned.check(&statement.genesis, &origin.display())?;
+    let (hrp, shard) = (known.genesis.hrp(), statement.account.shard(known.genesis.level));
+    let proven = statement.verify(&known.trust(shard)?).map_err(ArchiveError::invalid(origin.display()))?;
+    let end = |(cut, account): (&Cut, Account)| {
+        let time = (cut.epoch() > 0).then(|| time_text(cut.time_us()));
+        json!({ "epoch": cut.epoch().to_string(), "time": time, "balance": account.balance.to_string(), "header": cut.header.digest().to_hex() })
+    };
+    let line = |line: &ProvenLine<'_>| {
+        let (kind, credit) = match line.movement {
+            Movement::Payment(signed) => {
+                (if line.change < 0 { "paid" } else { "received" }, Some(Credit::of_payment(&signed.payment)))
+            }
+            Movement::Credit(credit) if credit.is_fees_of(shard) => ("collected", Some(credit.clone())),
+            Movement::Credit(credit) => (if credit.is_reply() { "returned" } else { "received" }, Some(credit.clone())),
+            Movement::Void(_) => ("void", None),
+        };
+        let other =
+            credit.as_ref().map(|credit| if line.change < 0 { credit.payee } else { credit.payer }.to_bech32(hrp));
+        json!({
+            "date": time_text(line.day_us).get(..10), "epoch": line.epoch.to_string(), "kind": kind, "counterparty": other,
+            "amount": credit.as_ref().map(|credit| credit.amount.to_string()), "change": line.change.to_string(),
+            "balance": line.balance.to_string(), "id": credit.as_ref().map(|credit| credit.payment.to_string()),
+            "memo": credit.as_ref().and_then(Credit::memo).map(hex::encode),
+        })
+    };
+    let (account, opening, closing) = (statement.account.to_bech32(hrp), end(proven.opening), end(proven.closing));
+    let lines: Vec<Value> = proven.lines.iter().map(line).collect();
+    if as_json {
+        return Ok(json!({ "ok": true, "account": account, "opening": opening, "closing": closing, "lines": lines })
+            .to_string());
+    }
+    let text = |value: &Value, field: &str| value.get(field).and_then(Value::as_str).unwrap_or_default().to_owned();
+    let balance = |end: &Value| {
+        let time = end.get("time").and_then(Value::as_str).unwrap_or("the genesis");
+        format!("{} at {time} (epoch {})", text(end, "balance"), text(end, "epoch"))
+    };
+    const COLUMNS: [&str; 7] = ["date", "epoch", "kind", "change", "balance", "counterparty", "id"];
+    let rows = lines.iter().map(|line| COLUMNS.map(|column| text(line, column)));
+    let listed = if lines.is_empty() {
+        "no payments\n".to_owned()
+    } else {
+        columns(&Vec::from_iter([COLUMNS.map(str::to_owned)].into_iter().chain(rows)))
+    };
+    Ok(format!(
+        "statement of {account}\nopening balance {}\n\n{listed}\nclosing balance {}\nverified: these are all its payments between these two times",
+        balance(&opening),
+        balance(&closing)
+    ))
+}

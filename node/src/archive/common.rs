@@ -1,0 +1,250 @@
+//! What the commands of `smt-node archive` share.
+
+use anyhow::{Context as _, bail, ensure};
+use clap::Args;
+use smt_archive::folder::GENESIS;
+use smt_archive::rows::time_text;
+use smt_archive::{ArchiveError, Folder, Span, Trust};
+use smt_base::output::{self, say};
+use smt_consensus::Network;
+use smt_types::genesis::MAX_GENESIS_BYTES;
+use smt_types::{Canonical as _, Digest, Genesis, ShardAddress};
+use std::cell::Cell;
+use std::io::IsTerminal as _;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant, UNIX_EPOCH};
+
+/// The one thing that the commands trust.
+#[derive(Debug, Args)]
+pub(super) struct Pinned {
+    /// The hash of the network's genesis, from a source that you trust
+    #[arg(long, value_name = "HASH", env = "SMT_GENESIS_HASH", value_parser = digest)]
+    pub(super) genesis_hash: Digest,
+}
+
+/// Parses a hash or an id.
+pub(super) fn digest(text: &str) -> Result<Digest, &'static str> {
+    Digest::from_hex(smt_base::text::without_0x(text)).ok_or("expected 64 hex digits")
+}
+
+/// A network whose genesis has the pinned hash.
+pub(super) struct Known {
+    pub(super) genesis: Arc<Genesis>,
+    network: Network,
+}
+
+impl Pinned {
+    /// Verifies the bytes of a genesis file, which `origin` names.
+    pub(super) fn check(&self, bytes: &[u8], origin: &dyn std::fmt::Display) -> anyhow::Result<Known> {
+        let invalid = || format!("the genesis in {origin} is damaged; replace it with a copy from any node or archive");
+        let genesis = Genesis::from_bytes(bytes, MAX_GENESIS_BYTES).with_context(invalid)?;
+        let (network, found) = smt_genesis::network_of(&genesis).with_context(invalid)?;
+        ensure!(
+            found == self.genesis_hash,
+            "{origin} belongs to the network with genesis {found}, not to {}",
+            self.genesis_hash
+        );
+        Ok(Known { genesis: Arc::new(genesis), network })
+    }
+
+    /// Verifies the genesis of the archive in `dir`.
+    pub(super) fn open(&self, dir: &Path) -> anyhow::Result<Known> {
+        let path = dir.join(GENESIS);
+        let bytes = std::fs::read(&path)
+            .with_context(|| format!("{} is no archive: cannot read {}", dir.display(), path.display()))?;
+        self.check(&bytes, &dir.display())
+    }
+}
+
+impl Known {
+    /// The shard that `word` names, or all shards.
+    pub(super) fn shards(&self, word: Option<&str>) -> anyhow::Result<Vec<ShardAddress>> {
+        let Some(word) = word else { return Ok(ShardAddress::all(self.genesis.level).collect()) };
+        let shard = smt_api::convert::shard(&word.to_owned().into(), self.genesis.level);
+        Ok(vec![shard.map_err(|error| anyhow::anyhow!("--shard {word}: {}", error.message))?])
+    }
+
+    pub(super) fn trust(&self, shard: ShardAddress) -> anyhow::Result<Trust> {
+        Trust::new(&self.network, shard).context("the genesis has no such shard")
+    }
+
+    /// The folder of a shard, which may be empty. It has learnt the shard's committees from its newest segment.
+    pub(super) fn folder(&self, dir: &Path, shard: ShardAddress) -> anyhow::Result<Folder> {
+        let folder = Folder::open(dir, self.genesis.clone(), Arc::new(self.trust(shard)?))?;
+        // Whoever needs that segment will report what is wrong with it.
+        drop(folder.segment_of(folder.listing().extent().last));
+        Ok(folder)
+    }
+}
+
+/// An archive on this machine, or one of its shards.
+#[derive(Debug, Args)]
+pub(super) struct Local {
+    /// The archive's directory
+    pub(super) dir: PathBuf,
+    #[command(flatten)]
+    pub(super) pinned: Pinned,
+    /// Only this shard (0.2.1, or root) [default: all that the archive has]
+    #[arg(long, value_name = "SHARD")]
+    shard: Option<String>,
+}
+
+impl Local {
+    /// The folders that have segments. It tells the user if the network has more shards.
+    pub(super) fn folders(&self) -> anyhow::Result<Vec<Folder>> {
+        let known = self.pinned.open(&self.dir)?;
+        let wanted = known.shards(self.shard.as_deref())?;
+        let present = wanted.iter().filter(|shard| self.dir.join(shard.to_string()).is_dir());
+        let mut folders = present.map(|shard| known.folder(&self.dir, *shard)).collect::<anyhow::Result<Vec<_>>>()?;
+        folders.retain(|folder| folder.listing().extent().last > 0);
+        ensure!(
+            !folders.is_empty(),
+            "{} has no segments{}",
+            self.dir.display(),
+            self.shard.as_ref().map_or("", |_| " of that shard")
+        );
+        if folders.len() < wanted.len() {
+            say(&format!("note: the archive has {} of the network's {} shards", folders.len(), wanted.len()));
+        }
+        for folder in folders.iter().filter(|folder| folder.listing().start > 1) {
+            say(&format!(
+                "note: shard {} is pruned before {}",
+                folder.trust().shard(),
+                time_of(folder, folder.listing().start)
+            ));
+        }
+        Ok(folders)
+    }
+}
+
+/// A day or an instant, as the microseconds since 1970 at which it begins and ends.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Moment {
+    pub(super) begins_us: u64,
+    ends_us: u64,
+}
+
+/// Parses `2026-03-31` or `2026-03-31T12:00:00Z`.
+pub(super) fn moment(text: &str) -> Result<Moment, &'static str> {
+    let (instant, length_us) =
+        if text.len() == 10 { (format!("{text}T00:00:00Z"), 86_400_000_000) } else { (text.to_owned(), 0) };
+    let since = humantime::parse_rfc3339_weak(&instant).ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+    let begins_us = since.and_then(|since| u64::try_from(since.as_micros()).ok());
+    let begins_us =
+        begins_us.ok_or("expected a day such as 2026-03-31, or a time in UTC such as 2026-03-31T12:00:00Z")?;
+    Ok(Moment { begins_us, ends_us: begins_us.saturating_add(length_us) })
+}
+
+/// A range of dates.
+#[derive(Debug, Args)]
+pub(super) struct Dates {
+    /// The first day, such as 2026-03-01, or a time such as 2026-03-01T12:00:00Z. Days are in UTC [default: the archive's beginning]
+    #[arg(long, value_name = "DATE", value_parser = moment)]
+    from: Option<Moment>,
+    /// The last day, which is included, or the time at which to end [default: the archive's end]
+    #[arg(long, value_name = "DATE", value_parser = moment)]
+    to: Option<Moment>,
+}
+
+impl Dates {
+    /// The epochs whose cuts lie in the range. It fails unless the folder has all of them, as far as it reaches.
+    pub(super) fn span(&self, folder: &Folder) -> anyhow::Result<Span> {
+        if self.from.zip(self.to).is_some_and(|(from, to)| from.begins_us >= to.ends_us) {
+            bail!("--from is not before --to");
+        }
+        let (shard, extent) = (folder.trust().shard(), folder.listing().extent());
+        let find = || {
+            let first = self.from.map_or(Ok(extent.first), |from| {
+                folder.epoch_before(from.begins_us).map(|last| last.saturating_add(1))
+            })?;
+            let span = Span { first, last: self.to.map_or(Ok(extent.last), |to| folder.epoch_before(to.ends_us))? };
+            folder.require(span).map(|()| span)
+        };
+        let span = find().map_err(|error| explain(folder, error))?;
+        let end = || time_of(folder, extent.last);
+        ensure!(span.first <= extent.last, "the archive of shard {shard} ends earlier than --from, at {}", end());
+        if self.to.is_some() && span.last == extent.last {
+            say(&format!("note: the archive of shard {shard} ends earlier than --to, at {}", end()));
+        }
+        Ok(span)
+    }
+}
+
+/// Names the shard in an error, and says what the user can do about missing or damaged files.
+pub(super) fn explain(folder: &Folder, error: ArchiveError) -> anyhow::Error {
+    let (shard, start) = (folder.trust().shard(), folder.listing().start);
+    match error {
+        ArchiveError::Missing(span) if span.last < start && lacks_opening(folder) => {
+            anyhow::anyhow!(
+                "shard {shard}: the archive lacks its opening balances. `smt-node archive fetch` copies them from another archive"
+            )
+        }
+        ArchiveError::Missing(span) if span.last < start => {
+            anyhow::anyhow!("shard {shard}: {error}, because it was pruned. It begins at {}", time_of(folder, start))
+        }
+        ArchiveError::Missing(_) => {
+            anyhow::anyhow!("shard {shard}: {error}. `smt-node archive fetch` copies them from another archive")
+        }
+        ArchiveError::Invalid { .. } => {
+            anyhow::anyhow!("{error}. Run `smt-node archive verify --set-aside`, and fetch it again")
+        }
+        other => other.into(),
+    }
+}
+
+/// Whether a pruned archive lacks the checkpoint of the epoch before its start.
+pub(super) fn lacks_opening(folder: &Folder) -> bool {
+    let listing = folder.listing();
+    listing.start > 1 && !listing.checkpoints.contains(&listing.start.saturating_sub(1))
+}
+
+/// The time of a cut, for people.
+pub(super) fn time_of(folder: &Folder, epoch: u64) -> String {
+    folder.cut(epoch).map_or_else(|_| format!("epoch {epoch}"), |cut| time_text(cut.time_us()))
+}
+
+/// Prints a line of the result.
+pub(super) fn print(text: &str) -> anyhow::Result<()> {
+    output::print(text).context("writing to standard output")
+}
+
+/// Fails if a file that the command is about to write exists.
+pub(super) fn check_new(path: &Path) -> anyhow::Result<()> {
+    ensure!(std::fs::symlink_metadata(path).is_err(), "{} already exists and is not overwritten", path.display());
+    Ok(())
+}
+
+/// Shows how far long work has come in a span of epochs. Short work shows nothing.
+pub(super) struct Progress {
+    what: String,
+    last: u64,
+    shown: Cell<Instant>,
+    is_terminal: bool,
+}
+
+impl Progress {
+    pub(super) fn new(verb: &str, folder: &Folder, last: u64) -> Progress {
+        let what = format!("{verb} shard {}", folder.trust().shard());
+        Progress { what, last, shown: Cell::new(Instant::now()), is_terminal: std::io::stderr().is_terminal() }
+    }
+
+    /// Notes that the work has reached an epoch. It returns `true`, so it serves as a [`GoesOn`](smt_archive::folder::GoesOn).
+    pub(super) fn reach(&self, epoch: u64) -> bool {
+        // A terminal's line is overwritten, but a log gets a new one each time.
+        let (pause, show): (u64, fn(&str)) = if self.is_terminal { (1, output::overwrite) } else { (5, say) };
+        if self.shown.get().elapsed() >= Duration::from_secs(pause) {
+            self.shown.set(Instant::now());
+            show(&format!("{}: epoch {epoch} of {}", self.what, self.last));
+        }
+        true
+    }
+}
+
+impl Drop for Progress {
+    fn drop(&mut self) {
+        if self.is_terminal {
+            output::overwrite("");
+        }
+    }
+}

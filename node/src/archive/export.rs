@@ -1,0 +1,268 @@
+//! `smt-node archive export`.
+
+use super::common::{Dates, Local, Progress, check_new, explain};
+use anyhow::Context as _;
+use ciborium::Value as Cbor;
+use clap::{Args, ValueEnum};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use smt_api::wire::HexBytes;
+use smt_archive::balances::{self, Balances, Reason};
+use smt_archive::body::Decided;
+use smt_archive::rows::{Row, rows, time_text};
+use smt_archive::{Cut, Folder, Span};
+use smt_base::durable;
+use smt_base::output::{one_line, say};
+use smt_types::{Address, PaymentId};
+use std::fs::{self, File};
+use std::io::{self, BufWriter, Seek as _, SeekFrom, Write};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+/// The time between two notes of progress.
+const NOTE: Duration = Duration::from_secs(2);
+
+/// Write a table of an archive as CSV or JSON Lines.
+///
+/// Every row is verified against its shard's signed headers before it is written, and the command fails at a gap. With --out, an interrupted
+/// run continues when you repeat the command.
+#[derive(Debug, Args)]
+pub(super) struct Export {
+    /// The table
+    table: Table,
+    #[command(flatten)]
+    archive: Local,
+    #[command(flatten)]
+    dates: Dates,
+    /// The format
+    #[arg(long, value_enum, default_value = "csv")]
+    format: Format,
+    /// The file to write. An existing file is not overwritten [default: standard output]
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Table {
+    /// Each payment of a key or an object once, in its payer's shard
+    Payments,
+    /// The payments that have arrived from other shards
+    Credits,
+    /// The opening balances and every change of a balance. The sum of an account's rows is its last balance
+    Postings,
+    /// The operations that have run, with their outcomes
+    Operations,
+    /// The events of those operations
+    Events,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// Comma-separated values, with a header
+    Csv,
+    /// One JSON object in each line
+    Jsonl,
+}
+
+impl Table {
+    fn columns(self) -> impl Iterator<Item = &'static str> {
+        let own = match self {
+            Table::Payments | Table::Credits => "id kind payer seq payee amount fee memo",
+            Table::Postings => "account amount reason id",
+            Table::Operations => "id ordinal object caller method arguments arguments_json answer answer_json error",
+            Table::Events => "operation ordinal number object name value value_json",
+        };
+        ["shard", "epoch", "time"].into_iter().chain(own.split(' '))
+    }
+
+    /// Its rows for one cut, as JSON objects.
+    fn rows<'a>(self, folder: &'a Folder, decided: &'a Decided) -> Box<dyn Iterator<Item = Value> + 'a> {
+        if self == Table::Postings {
+            let postings = balances::postings(decided, folder.trust().fee).into_iter();
+            return Box::new(
+                postings.map(|one| posting(folder, &decided.cut, (one.account, one.amount), one.reason, Some(one.id))),
+            );
+        }
+        Box::new(rows(decided, folder.genesis(), 0).filter_map(move |row| match (self, row) {
+            (Table::Payments, Row::Payment(row)) | (Table::Credits, Row::Credit(row)) => Some(json!(row)),
+            (Table::Operations, Row::Operation(row)) => Some(with_json(
+                json!(row),
+                [("arguments_json", row.arguments.as_ref()), ("answer_json", row.answer.as_ref())],
+            )),
+            (Table::Events, Row::Event(row)) => Some(with_json(json!(row), [("value_json", Some(&row.value))])),
+            _ => None,
+        }))
+    }
+}
+
+fn posting(
+    folder: &Folder,
+    cut: &Cut,
+    (account, amount): (Address, i128),
+    reason: Reason,
+    id: Option<PaymentId>,
+) -> Value {
+    json!({
+        "shard": cut.header.shard.to_string(), "epoch": cut.epoch().to_string(), "time": time_text(cut.time_us()),
+        "account": account.to_bech32(folder.genesis().hrp()), "amount": amount.to_string(), "reason": reason, "id": id.map(|id| id.to_string()),
+    })
+}
+
+/// Adds fields that show CBOR values as JSON texts, which SQL can query.
+fn with_json<const N: usize>(mut row: Value, fields: [(&str, Option<&HexBytes>); N]) -> Value {
+    fn convert(value: Cbor) -> Value {
+        match value {
+            Cbor::Bytes(bytes) => format!("0x{}", hex::encode(bytes)).into(),
+            Cbor::Array(items) => items.into_iter().map(convert).collect(),
+            other => serde_json::to_value(other).unwrap_or_default(),
+        }
+    }
+    let text =
+        |bytes: &HexBytes| ciborium::from_reader(bytes.0.as_slice()).ok().map(|value| convert(value).to_string());
+    let texts = fields.into_iter().filter_map(|(name, bytes)| Some((name.to_owned(), text(bytes?)?.into())));
+    if let Value::Object(row) = &mut row {
+        row.extend(texts);
+    }
+    row
+}
+
+/// How far an export has come. It is kept beside the unfinished file.
+#[derive(Default, Serialize, Deserialize)]
+struct Note {
+    /// The command's arguments. Other arguments begin anew.
+    job: String,
+    /// The length of the file's valid part.
+    bytes: u64,
+    /// The index of the last shard, and the last epoch of it, whose rows are in that part.
+    reached: Option<(u32, u64)>,
+}
+
+/// Where the rows go.
+struct Output {
+    table: Table,
+    format: Format,
+    writer: BufWriter<Box<dyn Write>>,
+    /// The unfinished file, and the path of its note.
+    file: Option<(File, PathBuf)>,
+    note: Note,
+    noted: Instant,
+}
+
+impl Output {
+    /// Continues the unfinished file of `path` if it is of the same `job`, and begins it otherwise.
+    fn open(export: &Export, path: Option<&Path>) -> io::Result<Output> {
+        let (mut note, mut file) = (Note { job: format!("{export:?}"), ..Note::default() }, None);
+        let mut writer: Box<dyn Write> = Box::new(io::stdout());
+        if let Some(path) = path {
+            let (mut part, note_path) = (
+                File::options().create(true).append(true).open(path.with_added_extension("part"))?,
+                path.with_added_extension("progress"),
+            );
+            part.try_lock().map_err(|_| io::Error::other("another export is writing it"))?;
+            let earlier: Option<Note> = fs::read(&note_path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
+            let length = part.seek(SeekFrom::End(0))?;
+            match earlier.filter(|earlier| earlier.job == note.job && earlier.bytes <= length) {
+                Some(earlier) => note = earlier,
+                None => drop(fs::remove_file(&note_path)),
+            }
+            part.set_len(note.bytes)?;
+            (writer, file) = (Box::new(part.try_clone()?), Some((part, note_path)));
+        }
+        let Export { table, format, .. } = *export;
+        let mut output = Output { table, format, writer: BufWriter::new(writer), file, note, noted: Instant::now() };
+        if output.note.bytes > 0 {
+            say("continuing an interrupted export");
+        } else if format == Format::Csv {
+            writeln!(output.writer, "{}", Vec::from_iter(table.columns()).join(","))?;
+        }
+        Ok(output)
+    }
+
+    fn write(&mut self, rows: impl Iterator<Item = Value>) -> io::Result<()> {
+        if self.format == Format::Jsonl {
+            // This escapes what a terminal would obey, and the value stays the same.
+            return rows.into_iter().try_for_each(|row| writeln!(self.writer, "{}", one_line(&row.to_string())));
+        }
+        let mut text = csv::Writer::from_writer(Vec::new());
+        for row in rows {
+            text.write_record(self.table.columns().map(|column| cell(column, row.get(column))))?;
+        }
+        self.writer.write_all(&text.into_inner().map_err(csv::IntoInnerError::into_error)?)
+    }
+
+    /// Notes from time to time that all rows up to an epoch of a shard are written.
+    fn reach(&mut self, shard: u32, epoch: u64) -> io::Result<()> {
+        let Some((file, path)) = self.file.as_ref().filter(|_| self.noted.elapsed() >= NOTE) else { return Ok(()) };
+        self.writer.flush()?;
+        file.sync_data()?;
+        (self.note.bytes, self.note.reached, self.noted) =
+            (file.metadata()?.len(), Some((shard, epoch)), Instant::now());
+        durable::replace(path, &serde_json::to_vec(&self.note)?)
+    }
+
+    /// Gives the file its name.
+    fn finish(mut self, path: Option<&Path>) -> io::Result<()> {
+        self.writer.flush()?;
+        let Some(((file, note_path), path)) = self.file.zip(path) else { return Ok(()) };
+        file.sync_data()?;
+        // A short run has left no note.
+        drop(fs::remove_file(note_path));
+        fs::rename(path.with_added_extension("part"), path)
+    }
+}
+
+/// A value as a cell of CSV. Programs choose the names of events and errors, so those must not be formulas for a spreadsheet.
+fn cell(column: &str, value: Option<&Value>) -> String {
+    match value {
+        None | Some(Value::Null) => String::new(),
+        Some(Value::String(text)) if matches!(column, "name" | "error") && text.starts_with(['=', '+', '-', '@']) => {
+            format!("'{}", one_line(text))
+        }
+        Some(Value::String(text)) => one_line(text),
+        Some(other) => other.to_string(),
+    }
+}
+
+impl Export {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
+        let path = self.out.as_deref();
+        path.map_or(Ok(()), check_new)?;
+        let folders = self.archive.folders()?;
+        let spans = folders.iter().map(|folder| self.dates.span(folder)).collect::<anyhow::Result<Vec<Span>>>()?;
+        let writing =
+            || format!("writing {}", path.map_or("to standard output".into(), |path| path.display().to_string()));
+        let mut output = Output::open(self, path).with_context(writing)?;
+        let written =
+            folders.iter().zip(spans).try_for_each(|(folder, span)| self.write_shard(folder, span, &mut output));
+        match written.and_then(|()| Ok(output.finish(path)?)).map_err(anyhow::Error::downcast::<io::Error>) {
+            // A reader such as `head` has seen enough.
+            Err(Ok(error)) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
+            Err(Ok(error)) => Err(error).with_context(writing),
+            Err(Err(error)) => Err(error),
+            Ok(()) => Ok(()),
+        }
+    }
+
+    fn write_shard(&self, folder: &Folder, span: Span, output: &mut Output) -> anyhow::Result<()> {
+        let (shard, progress) = (folder.trust().shard().index(), Progress::new("exporting", folder, span.last));
+        let first = match output.note.reached {
+            Some((reached, _)) if reached > shard => return Ok(()),
+            Some((reached, epoch)) if reached == shard => epoch.saturating_add(1),
+            _ if self.table == Table::Postings => {
+                let opening = Balances::at(folder, span.first.saturating_sub(1), &|epoch| progress.reach(epoch));
+                let opening = opening.map_err(|error| explain(folder, error))?;
+                let balances = opening.accounts().iter().map(|(address, account)| (*address, account.balance.0.into()));
+                output.write(balances.map(|balance| posting(folder, opening.cut(), balance, Reason::Opening, None)))?;
+                span.first
+            }
+            _ => span.first,
+        };
+        for decided in folder.read(Span { first, ..span }) {
+            let decided = decided.map_err(|error| explain(folder, error))?;
+            output.write(self.table.rows(folder, &decided))?;
+            output.reach(shard, decided.cut.epoch())?;
+            progress.reach(decided.cut.epoch());
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,124 @@
+//! `smt-node archive fetch`.
+
+use super::common::{Pinned, Progress, print, time_of};
+use anyhow::{bail, ensure};
+use clap::Args;
+use smt_archive::listing::{Listing, START};
+use smt_archive::span::union;
+use smt_archive::web::Mirror;
+use smt_archive::{ArchiveError, Folder, Span};
+use smt_base::output::{chain, say};
+use std::io::ErrorKind;
+use std::path::PathBuf;
+
+/// After so many files have failed, the rest would most likely fail too.
+const FAILURES_MAX: usize = 20;
+
+/// How often the list of files is read, because a node merges pieces while they are being copied.
+const PASSES: usize = 3;
+
+/// Copy the files that an archive lacks from a published one.
+///
+/// Each file is verified before it is kept, so the web server needs no trust. Repeat the command to continue an interrupted run, or to get the
+/// newest epochs. The exit code is 1 if a gap remains.
+#[derive(Debug, Args)]
+pub(super) struct Fetch {
+    /// The published archive, which has genesis.bin directly under it
+    #[arg(value_name = "URL", value_parser = Mirror::new)]
+    mirror: Mirror,
+    /// The directory to copy to. It is created if it does not exist
+    dir: PathBuf,
+    #[command(flatten)]
+    pinned: Pinned,
+    /// Only this shard (0.2.1, or root) [default: all that are published]
+    #[arg(long, value_name = "SHARD")]
+    shard: Option<String>,
+}
+
+impl Fetch {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
+        let known = self.pinned.check(&self.mirror.genesis()?, &self.mirror)?;
+        let (mut shards, mut failed, mut has_gaps) = (0usize, 0usize, false);
+        for shard in known.shards(self.shard.as_deref())? {
+            let Some(listing) = self.mirror.listing(shard)? else { continue };
+            let folder = known.folder(&self.dir, shard)?;
+            let failures = self.copy_shard(&folder, listing)?;
+            has_gaps |= folder.require(folder.listing().extent()).is_err();
+            failures.iter().for_each(|failure| say(&chain(failure)));
+            (shards, failed) = (shards.saturating_add(1), failed.saturating_add(failures.len()));
+        }
+        ensure!(shards > 0, "{} publishes no index.json for any of these shards", self.mirror);
+        if failed > 0 {
+            bail!(
+                "{failed} file(s) were not copied, and the others are kept. Repeat the command, or use another archive"
+            );
+        }
+        ensure!(!has_gaps, "{} does not have the missing epochs, so fetch them from another archive", self.mirror);
+        Ok(())
+    }
+
+    /// Returns the files that have failed.
+    fn copy_shard(&self, folder: &Folder, mut listing: Listing) -> anyhow::Result<Vec<ArchiveError>> {
+        folder.sweep()?;
+        let is_new = folder.listing().epochs().first().is_none_or(|run| *run.start() >= listing.start);
+        let (shard, mut copied) = (folder.trust().shard(), 0);
+        let mut failures = self.copy_files(folder, &listing, &mut copied)?;
+        let is_gone = |failure: &ArchiveError| matches!(failure, ArchiveError::Fetch { source, .. } if source.kind() == ErrorKind::NotFound);
+        for _ in 1..PASSES {
+            if failures.iter().any(is_gone) {
+                listing = self.mirror.listing(shard)?.unwrap_or(listing);
+                failures = self.copy_files(folder, &listing, &mut copied)?;
+            }
+        }
+        // A new copy of a pruned archive begins where that does. The web server only claims a start, so verified files have to bear it out.
+        let (own, start) = (folder.listing(), listing.start);
+        if is_new
+            && own.start < start
+            && own.segment_of(start).is_some()
+            && own.checkpoints.contains(&start.saturating_sub(1))
+        {
+            folder.keep_from(start)?;
+            say(&format!(
+                "note: {} is pruned. To add older epochs from another archive, delete {}",
+                self.mirror,
+                folder.path(START).display()
+            ));
+        }
+        folder.publish()?;
+        let extent = folder.listing().extent();
+        let gaps: String =
+            extent.without(&folder.listing().epochs()).iter().map(|gap| format!("; it still lacks {gap}")).collect();
+        print(&format!(
+            "shard {shard}: copied {copied} file(s); the archive reaches epoch {} ({}){gaps}",
+            extent.last,
+            time_of(folder, extent.last)
+        ))?;
+        Ok(failures)
+    }
+
+    fn copy_files(&self, folder: &Folder, listing: &Listing, copied: &mut usize) -> anyhow::Result<Vec<ArchiveError>> {
+        let (own, mut failures) = (folder.listing(), Vec::new());
+        let (windows, epochs) = (union(own.windows.iter().copied()), own.epochs());
+        let wanted = Span { last: listing.extent().last, ..own.extent() };
+        let progress = Progress::new("copying", folder, wanted.last);
+        let goes_on = |epoch| progress.reach(epoch);
+        let is_lacking = |span: &Span| !span.without(if span.is_window() { &windows } else { &epochs }).is_empty();
+        let segments = listing.segments(wanted).filter(is_lacking).map(|span| {
+            progress.reach(span.first);
+            self.mirror.copy_segment(folder, span, &goes_on, |_| Ok(())).map(drop)
+        });
+        let checkpoints = listing
+            .checkpoints
+            .range(wanted.first.saturating_sub(1)..)
+            .filter(|epoch| !own.checkpoints.contains(epoch));
+        for outcome in segments.chain(checkpoints.map(|epoch| self.mirror.copy_checkpoint(folder, *epoch))) {
+            match outcome {
+                Ok(()) => *copied = copied.saturating_add(1),
+                Err(local @ ArchiveError::File { .. }) => return Err(local.into()),
+                Err(failure) if failures.len() < FAILURES_MAX => failures.push(failure),
+                Err(_) => break,
+            }
+        }
+        Ok(failures)
+    }
+}

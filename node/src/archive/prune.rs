@@ -1,0 +1,71 @@
+//! `smt-node archive prune`.
+
+use super::common::{Local, Moment, Progress, explain, moment, print, time_of};
+use anyhow::bail;
+use clap::Args;
+use smt_archive::balances::Balances;
+use smt_archive::span::WINDOW_EPOCHS;
+use smt_archive::{ArchiveError, Folder, Span};
+
+/// Delete the oldest files of an archive.
+///
+/// It first writes a checkpoint with the balances at the new beginning, so that statements and exports still work. Only whole segments are
+/// deleted, so up to 255 older epochs stay. A running node does not fetch the deleted epochs again.
+#[derive(Debug, Args)]
+pub(super) struct Prune {
+    #[command(flatten)]
+    archive: Local,
+    /// Delete what is older than this day, such as 2020-01-01, or than this time in UTC
+    #[arg(long, value_name = "DATE", value_parser = moment)]
+    before: Moment,
+    /// Really delete. Without this flag, the command only says what it would delete
+    #[arg(long)]
+    yes: bool,
+}
+
+impl Prune {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
+        for folder in self.archive.folders()? {
+            let report = self.prune(&folder)?;
+            print(&format!("shard {}: {report}", folder.trust().shard()))?;
+        }
+        Ok(())
+    }
+
+    fn prune(&self, folder: &Folder) -> anyhow::Result<String> {
+        let (listing, extent) = (folder.listing(), folder.listing().extent());
+        let last_old = match folder.epoch_before(self.before.begins_us) {
+            Err(ArchiveError::Missing(gap)) => gap.first.saturating_sub(1),
+            found => found.map_err(|error| explain(folder, error))?,
+        };
+        // The newest segment always stays, because it certifies the checkpoint. An interrupted run may have left files before the start.
+        let start = Span::window_of(last_old.saturating_add(1).min(extent.last)).first.max(extent.first);
+        let oldest = listing.epochs().first().map_or(extent.first, |run| extent.first.min(*run.start()));
+        let old = Span { first: oldest, last: start.saturating_sub(1) };
+        if old.count() == 0 {
+            return Ok(format!("nothing to delete, because no whole segment of {WINDOW_EPOCHS} epochs is that old"));
+        }
+        let base = listing.checkpoints.range(..=old.last).next_back().map_or(1, |epoch| epoch.saturating_add(1));
+        if let Err(gap) = folder.require(Span { first: base, ..old }) {
+            // The first window that begins after a later checkpoint.
+            let later = listing
+                .checkpoints
+                .range(old.last..)
+                .next()
+                .map(|epoch| Span::window_of(*epoch).last.saturating_add(1));
+            let advice = match later.filter(|start| *start <= extent.last) {
+                Some(start) => format!("The earliest time that works is --before {}", time_of(folder, start)),
+                None => "Its node writes new balances after a gap, so try again in some minutes".to_owned(),
+            };
+            bail!("shard {}: the balances at that time are unknown, because {gap}. {advice}", folder.trust().shard());
+        }
+        let what = format!("{old}, so that the archive begins at {}", time_of(folder, start));
+        if !self.yes {
+            return Ok(format!("add --yes to delete {what}"));
+        }
+        let progress = Progress::new("replaying the balances of", folder, old.last);
+        let balances = Balances::at(folder, old.last, &|epoch| progress.reach(epoch));
+        balances.map_err(|error| explain(folder, error))?.save(folder)?;
+        Ok(format!("deleted {} file(s) with {what}", folder.keep_from(start)?))
+    }
+}
