@@ -58,6 +58,8 @@ class _End:
     result: Payment | SmtError
     #: Its receipt or `VOID`; None if it must stay open.
     outcome: bytes | None = None
+    #: Whether this call has closed it, so that it is no longer among the open payments.
+    is_closed_here: bool = False
 
 
 @dataclass
@@ -66,7 +68,8 @@ class _Progress:
 
     #: By their idempotency keys.
     results: dict[str | None, Payment | SmtError] = field(default_factory=dict)
-    has_signed: bool = False
+    #: Whether the call has signed a payment, or closed an open one. An error must not hide its results then.
+    owes_results: bool = False
 
 
 class AsyncWallet:
@@ -167,7 +170,7 @@ class AsyncWallet:
             for at in range(0, len(requests), RUN_MAX):
                 await self._run(sender, dict(requests[at : at + RUN_MAX]), None, period, Wait(timeout), progress)
         except Exception as error:
-            if not progress.has_signed:
+            if not progress.owes_results:
                 raise
             # Not even a signer's own exception may hide what is paid.
             cause = error if isinstance(error, SmtError) else SmtError("signer_failed", f"the signer has failed: {error!r}")
@@ -323,13 +326,14 @@ class AsyncWallet:
             with contextlib.ExitStack() as claims:
                 async with self._endpoints.within(wait):
                     entries, replayed = await sender.prepare(left, period, claims, wait)
-                progress.has_signed |= not replayed
+                progress.owes_results |= not replayed
                 ends = await self._conclude(sender, entries, replayed, stage, wait, may_be_behind=replayed)
                 sender.is_current = (sender.is_current or not replayed) and all(end.outcome not in (None, VOID) for end in ends)
                 # The claim makes us the first. If its lock was lost and another caller has this payment, ours is a new one.
                 for end in await _report(sender, ends):
                     # A key whose payment is void may be paid at another seq, so its request starts over too.
                     if end.outcome != VOID or end.entry.idempotency_key is None:
+                        progress.owes_results |= end.is_closed_here
                         progress.results[end.entry.idempotency_key] = end.result
 
     async def _conclude(
@@ -429,7 +433,9 @@ async def _report(sender: Sender, ends: list[_End]) -> list[_End]:
         are_first = iter(await sender.store.report(closing))
     except SmtError as error:
         return [end if end.outcome is None else _End(end.entry, _unknown(end.entry, error)) for end in ends]
-    return [end for end in ends if end.outcome is None or next(are_first) or end.entry.idempotency_key is not None]
+    for end in ends:
+        end.is_closed_here = end.outcome is not None and next(are_first)
+    return [end for end in ends if end.outcome is None or end.is_closed_here or end.entry.idempotency_key is not None]
 
 
 def _unknown(entry: Entry, cause: SmtError) -> SmtError:

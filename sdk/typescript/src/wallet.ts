@@ -101,7 +101,8 @@ interface Footing {
 interface Progress {
   /** By their idempotency keys. */
   results: Map<string | undefined, Payment | SmtError>;
-  hasSigned: boolean;
+  /** Whether the call has signed a payment, or closed an open one. An error must not hide its results then. */
+  owesResults: boolean;
 }
 
 /** What a caller gets for a payment. */
@@ -110,6 +111,8 @@ interface End {
   result: Payment | SmtError;
   /** Absent if the payment must stay open. */
   outcome?: Outcome;
+  /** Whether this call has closed it, so that it is no longer among the open payments. */
+  isClosedHere?: boolean;
 }
 
 /** The journal's entries for some of a call's requests. */
@@ -210,7 +213,7 @@ export class Wallet {
     const sender = await this.#open(deadline);
     this.#checkPayee(payee, sender.network.address_prefix);
 
-    const progress: Progress = { results: new Map(), hasSigned: false };
+    const progress: Progress = { results: new Map(), owesResults: false };
     await this.#run(sender, new Map([[key, terms]]), wait, periodMs, deadline, progress);
     const result = progress.results.get(key)!;
     if (result instanceof SmtError) throw result;
@@ -231,7 +234,7 @@ export class Wallet {
     checkOptions(options, "the second argument of `payMany` has options, such as `{ timeout }`");
     const [periodMs, sender] = [periodOf(options), await this.#open(options)];
     const requests = [...this.#requests(payouts, sender.network.address_prefix)];
-    const progress: Progress = { results: new Map(), hasSigned: false };
+    const progress: Progress = { results: new Map(), owesResults: false };
     let cause: SmtError | undefined;
     try {
       // A run checks only its own payments.
@@ -240,7 +243,7 @@ export class Wallet {
         await this.#run(sender, new Map(requests.slice(at, at + RUN_MAX)), undefined, periodMs, new Deadline(options), progress);
       }
     } catch (error) {
-      if (!progress.hasSigned) throw error;
+      if (!progress.owesResults) throw error;
       cause = signerError(error);
     }
     return requests.map(([key]) => eitherOf(progress.results.get(key) ?? cause!));
@@ -389,7 +392,7 @@ export class Wallet {
     const footing: Footing = { isCurrent: false };
     for (const left = new Map(requests); left.size > 0; ) {
       const { entries, replayed, release, settled } = await this.#send(sender, left, footing, periodMs, deadline);
-      progress.hasSigned ||= !replayed;
+      progress.owesResults ||= !replayed;
       footing.isCurrent = (footing.isCurrent || !replayed) && entries.every((entry) => isPaid(settled.outcomes.get(entry)));
       try {
         const ends = await this.#ends(sender, entries, settled, replayed, wait, deadline);
@@ -403,6 +406,7 @@ export class Wallet {
             if ((await sender.log.reporter(entry)) === "pay") continue;
             if (outcome !== VOID && !(result instanceof SmtError && result.refused)) result = paid(outcome!, "`finishPayments` has returned it");
           }
+          progress.owesResults ||= end.isClosedHere ?? false;
           progress.results.set(entry.key, result);
           left.delete(entry.key);
         }
@@ -583,6 +587,7 @@ async function report({ log }: Sender, ends: End[], by: Reporter): Promise<Set<E
   const closing = ends.filter(({ outcome }) => outcome);
   try {
     const firsts = await log.report(closing.map(({ entry }) => entry), by);
+    for (const end of closing) end.isClosedHere = firsts.has(end.entry);
     return new Set(closing.filter(({ entry }) => entry.key === undefined && !firsts.has(entry)));
   } catch (error) {
     for (const end of closing) [end.result, end.outcome] = [unknown(end.entry, error), undefined];
