@@ -459,3 +459,37 @@ pub fn contents(reader: &dyn Reader, epoch: Epoch) -> Option<(Vec<SignedPayment>
 pub(crate) fn consumed_parcels(reader: &dyn Reader, epoch: Epoch) -> Vec<(ShardAddress, Vec<u64>)> {
     Debt::of(reader, epoch).map(|debt| debt.parcels).unwrap_or_default()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_types::{Domain, hash};
+    use std::collections::{BTreeMap, BTreeSet};
+
+    #[test]
+    fn slices_have_each_row_once_and_split_no_account() {
+        let digest = |n: u16, kind: u8| hash::hash_of(Domain::Payment, &(n, kind));
+        let payment = |n: u16| JoinedPayment {
+            slot: Slot { payer: Address(digest(n, 0).0), seq: Seq(0) },
+            id: PaymentId(digest(n, 1)),
+            payee: Address(digest(n % 7, 2).0),
+            position: (0, n),
+        };
+        let payments = (0..5_000).map(payment).collect();
+        let mut owed =
+            Owed::new(ShardAddress::ROOT, Epoch(1), vec![Digest::ZERO], payments, Vec::new(), Vec::new(), None);
+        let (mut keys, mut slice_of, mut slices) = (BTreeSet::new(), BTreeMap::new(), 0);
+        while !owed.is_paid() {
+            owed.pay(|write| {
+                assert!(is_deferrable(&write));
+                if write.column == Column::History {
+                    assert_eq!(*slice_of.entry(write.key[..32].to_vec()).or_insert(slices), slices);
+                }
+                assert!(keys.insert((write.column, write.key)));
+            });
+            slices += 1;
+        }
+        assert_eq!(keys.len(), 3 * 5_000 + 2);
+        assert!(slices > 9 && !is_deferrable(&owed.write(Column::Unindexed)));
+    }
+}
