@@ -11,21 +11,24 @@ use crate::sync::{Answer, Ask};
 use smt_gossip::RequestError;
 use smt_types::Canonical as _;
 use smt_types::message::{self, NodeId};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tracing::debug;
 
 /// Maximum number of waiting queries. The core repeats what it still needs.
 pub(crate) const WAITING_MAX: usize = 256;
 
-/// How long a query waits for its turn at a replica. After that it is probably obsolete, and would only delay others.
+/// How long a query waits unless the core repeats it. After that it is probably obsolete, and would only delay others.
 const WAITING_PATIENCE: Duration = Duration::from_secs(2);
 
-/// Maximum number of concurrent requests to one replica. It accepts six requests of a follower at a time. Forwarded calls take two, and the
-/// stream of cuts and the archive one each.
+/// Maximum number of concurrent requests.
+const ASKED_MAX: usize = 8;
+
+/// The same for one replica. It accepts six requests of a follower at a time. Forwarded calls take two, and the stream of cuts and the
+/// archive one each.
 const ASKED_OF_EACH_MAX: usize = 2;
 
 /// Time limit for an answer.
@@ -48,41 +51,33 @@ pub(crate) struct Follower {
 impl Follower {
     /// Runs until the follower's core ends.
     pub(crate) async fn run(mut self) {
-        // The open queries by their bytes, so that none is sent twice.
-        let (mut open, mut answers) = (BTreeSet::new(), JoinSet::new());
-        let (mut turns, mut silent) = (BTreeMap::new(), BTreeMap::new());
+        let mut queries = Queries::default();
+        let (mut answers, mut silent) = (JoinSet::new(), BTreeMap::new());
         loop {
+            while let Some((key, node, ask)) = queries.start_next(Instant::now()) {
+                let (handle, peer_book) = (self.handle.clone(), self.peer_book.clone());
+                answers.spawn(async move { (key, request(&handle, &peer_book, node, &ask).await) });
+            }
             let (to, ask) = tokio::select! {
                 next = self.asks.recv() => match next {
-                    Some(next) => next,
+                    Some((to, ask)) => (to, Ask::Follow(ask)),
                     None => return,
                 },
-                Some(Ok((key, node, outcome))) = answers.join_next() => {
-                    open.remove(&key);
+                Some(answer) = answers.join_next() => {
+                    let Ok((key, outcome)) = answer else { continue };
+                    let node = queries.running.remove(&key);
                     match outcome {
                         Outcome::Done => {}
-                        Outcome::TimedOut => drop(silent.insert(node, Instant::now())),
+                        Outcome::TimedOut => silent.extend(node.map(|node| (node, Instant::now()))),
                         Outcome::CoreEnded => return,
                     }
                     continue;
                 }
             };
             silent.retain(|_, since| since.elapsed() < SHUNNED);
-            let Some(node) = self.connected_replica(to, &silent) else { continue };
-            // Any replica has the same answer, except for its time.
-            let key = if matches!(ask, message::Ask::Time(_)) { node.to_bytes() } else { ask.to_bytes() };
-            if open.len() >= WAITING_MAX || !open.insert(key.clone()) {
-                continue;
+            if let Some(node) = self.connected_replica(to, &silent) {
+                queries.add(Instant::now(), node, ask);
             }
-            let turn = turns.entry(node).or_insert_with(|| Arc::new(Semaphore::new(ASKED_OF_EACH_MAX))).clone();
-            let (handle, peer_book) = (self.handle.clone(), self.peer_book.clone());
-            answers.spawn(async move {
-                let outcome = match tokio::time::timeout(WAITING_PATIENCE, turn.acquire()).await {
-                    Ok(_turn) => request(&handle, &peer_book, node, &Ask::Follow(ask)).await,
-                    Err(_) => Outcome::Done,
-                };
-                (key, node, outcome)
-            });
         }
     }
 
@@ -97,6 +92,41 @@ impl Follower {
         here.sort_unstable();
         let index = usize::from(to.replica.0).checked_rem(here.len())?;
         if here.contains(&to) { Some(to) } else { here.get(index).copied() }
+    }
+}
+
+/// Queries by their bytes, so that none is sent twice. The core makes many at once, but only two go to a replica at a time.
+#[derive(Default)]
+struct Queries {
+    waiting: BTreeMap<Vec<u8>, (Instant, NodeId, Ask)>,
+    running: BTreeMap<Vec<u8>, NodeId>,
+}
+
+impl Queries {
+    /// A query that is already waiting moves to `node`, so a replica that hangs cannot hold it up.
+    fn add(&mut self, now: Instant, node: NodeId, ask: Ask) {
+        // Any replica has the same answer, except for its time.
+        let key = if matches!(ask, Ask::Follow(message::Ask::Time(_))) { node.to_bytes() } else { ask.to_bytes() };
+        if self.running.contains_key(&key) {
+            return;
+        }
+        // The newest query always gets a place, because older ones may all wait for one replica.
+        if self.waiting.len() >= WAITING_MAX && !self.waiting.contains_key(&key) {
+            self.waiting.pop_last();
+        }
+        self.waiting.insert(key, (now, node, ask));
+    }
+
+    /// Takes a waiting query whose replica has room, and counts it as running.
+    fn start_next(&mut self, now: Instant) -> Option<(Vec<u8>, NodeId, Ask)> {
+        if self.running.len() >= ASKED_MAX {
+            return None;
+        }
+        self.waiting.retain(|_, (since, ..)| now.saturating_duration_since(*since) < WAITING_PATIENCE);
+        let has_room = |node: NodeId| self.running.values().filter(|other| **other == node).count() < ASKED_OF_EACH_MAX;
+        let (key, (_, node, ask)) = self.waiting.extract_if(.., |_, (_, node, _)| has_room(*node)).next()?;
+        self.running.insert(key.clone(), node);
+        Some((key, node, ask))
     }
 }
 
@@ -120,7 +150,7 @@ async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask
     };
     match answer {
         Ok(Answer::Messages(messages)) => {
-            // One by one, each message would cost a check of its own and a commit.
+            // A cut has hundreds of small batches. One by one, each would cost a check of its own and a commit.
             let mut messages = messages.into_iter().map(|message| (node, message)).peekable();
             while messages.peek().is_some() {
                 let group = messages.by_ref().take(ingress::GROUP_MAX).collect();
@@ -134,4 +164,55 @@ async fn request(handle: &ReplicaHandle, peer_book: &PeerBook, node: NodeId, ask
         Err(error) => debug!(%node, error, "no answer"),
     }
     Outcome::Done
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use smt_types::Epoch;
+    use smt_types::{ReplicaIndex, ShardAddress};
+    use std::ops::Range;
+    use std::sync::LazyLock;
+
+    static NOW: LazyLock<Instant> = LazyLock::new(Instant::now);
+
+    fn add(queries: &mut Queries, replica: u8, epochs: Range<u64>) {
+        let node = NodeId { shard: ShardAddress::ROOT, replica: ReplicaIndex(replica) };
+        epochs.for_each(|epoch| queries.add(*NOW, node, Ask::Follow(message::Ask::Cut(Epoch(epoch)))));
+    }
+
+    /// The replicas that get a request now.
+    fn start(queries: &mut Queries) -> Vec<u8> {
+        std::iter::from_fn(|| queries.start_next(*NOW)).map(|(_, node, _)| node.replica.0).collect()
+    }
+
+    #[test]
+    fn queries_wait_until_their_replica_has_room() {
+        let mut queries = Queries::default();
+        add(&mut queries, 0, 0..5);
+        for count in [2, 2, 1, 0] {
+            assert_eq!(start(&mut queries).len(), count);
+            queries.running.clear();
+        }
+    }
+
+    #[test]
+    fn queries_that_are_not_repeated_expire() {
+        let mut queries = Queries::default();
+        add(&mut queries, 0, 0..5);
+        assert!(queries.start_next(*NOW + WAITING_PATIENCE).is_none());
+    }
+
+    #[test]
+    fn a_replica_that_hangs_holds_up_only_the_queries_that_it_has_got() {
+        let mut queries = Queries::default();
+        add(&mut queries, 0, 0..3);
+        assert_eq!(start(&mut queries), [0, 0]);
+        add(&mut queries, 1, 0..3);
+        assert_eq!(start(&mut queries), [1]);
+        add(&mut queries, 0, 3..1_000);
+        assert_eq!(queries.waiting.len(), WAITING_MAX);
+        add(&mut queries, 2, 1_000..1_001);
+        assert_eq!(start(&mut queries), [2]);
+    }
 }
