@@ -34,16 +34,18 @@ pub(crate) struct Turns {
     waiting: Arc<Semaphore>,
     guests: Arc<Semaphore>,
     guest_chunks: Arc<Semaphore>,
-    /// One segment is made at a time, whoever asks.
+    /// Replicas get one segment at a time.
     segments: Arc<Semaphore>,
+    /// So do other peers, but in a line of their own, so that they cannot keep a replica from filling its archive.
+    guest_segments: Arc<Semaphore>,
 }
 
 impl Default for Turns {
     fn default() -> Turns {
-        let [replicas, waiting, guests, guest_chunks, segments] =
-            [FOR_REPLICAS_MAX, GUESTS_WAITING_MAX, FOR_GUESTS_MAX, 1, 1]
+        let [replicas, waiting, guests, guest_chunks, segments, guest_segments] =
+            [FOR_REPLICAS_MAX, GUESTS_WAITING_MAX, FOR_GUESTS_MAX, 1, 1, 1]
                 .map(|permits| Arc::new(Semaphore::new(permits)));
-        Turns { replicas, waiting, guests, guest_chunks, segments }
+        Turns { replicas, waiting, guests, guest_chunks, segments, guest_segments }
     }
 }
 
@@ -54,7 +56,7 @@ impl Turns {
         let (places, line, rest) = match (is_guest, &ask) {
             (false, Ask::Segment(..)) => (&self.replicas, Some(self.segments.clone()), None),
             (false, _) => (&self.replicas, None, None),
-            (true, Ask::Segment(..)) => (&self.waiting, Some(self.segments.clone()), Some(GUEST_CHUNK_REST)),
+            (true, Ask::Segment(..)) => (&self.waiting, Some(self.guest_segments.clone()), Some(GUEST_CHUNK_REST)),
             (true, Ask::Chunk(..)) => (&self.waiting, Some(self.guest_chunks.clone()), Some(GUEST_CHUNK_REST)),
             (true, _) => (&self.waiting, Some(self.guests.clone()), None),
         };
