@@ -4,7 +4,7 @@ use super::{Relay, Wallet, received, unsigned};
 use crate::send::{RUN_MAX, Request, Run, Sender};
 use crate::signer::Checked;
 use crate::{Address, Error, Payment, Result};
-use smt_types::Amount;
+use smt_types::{Amount, Seq};
 use std::collections::BTreeSet;
 
 /// One payment of [`Wallet::pay_many`].
@@ -32,16 +32,21 @@ impl Wallet {
     /// the details have its `index`.
     pub async fn pay_many(&self, payouts: &[Payout]) -> Result<Vec<Result<Payment>>> {
         let (requests, signer) = (self.requests(payouts).await?, Checked::new(&*self.signer));
-        let (mut results, mut has_signed) = (Vec::new(), false);
+        let (mut results, mut has_signed, mut ended) = (Vec::new(), false, Vec::new());
         for part in requests.chunks(RUN_MAX) {
             // A run checks only its own payments.
             let whole = (results.is_empty() && requests.len() > RUN_MAX).then_some(&requests[..]);
-            match Box::pin(self.pay_run(&signer, part, whole, &mut results, &mut has_signed)).await {
+            match Box::pin(self.pay_run(&signer, part, whole, &mut results, &mut has_signed, &mut ended)).await {
                 Err(error) if !has_signed => return Err(error),
                 Err(error) => results.resize(requests.len(), Err(error)),
                 Ok(()) => continue,
             }
             break;
+        }
+        if !ended.is_empty()
+            && let Ok((_, journal)) = self.open().await
+        {
+            drop(journal.close(&ended));
         }
         Ok(results)
     }
@@ -68,6 +73,8 @@ impl Wallet {
     }
 
     /// Sends one run, after checking the `whole` list. Adds its results, unless the call can still fail as a whole.
+    ///
+    /// Until something is signed, a later run can fail the whole call. So finished payments stay open until then, and `ended` collects them.
     async fn pay_run(
         &self,
         signer: &Checked,
@@ -75,6 +82,7 @@ impl Wallet {
         whole: Option<&[Request]>,
         results: &mut Vec<Result<Payment>>,
         has_signed: &mut bool,
+        ended: &mut Vec<Seq>,
     ) -> Result<()> {
         let ((network, journal), patience) = (self.open().await?, self.patience());
         let endpoint = &Relay::new(&self.connection, patience.deadline);
@@ -82,7 +90,7 @@ impl Wallet {
         if let Some(whole) = whole {
             sender.check_all(signer, whole, patience).await.map_err(|error| unsigned(error, endpoint))?;
         }
-        let (mut run, mut ended) = (Run::default(), Vec::new());
+        let mut run = Run::default();
         let end =
             sender.send_run(signer, requests, patience, &mut run).await.map_err(|error| unsigned(error, endpoint));
         *has_signed |= run.has_signed;
@@ -95,11 +103,13 @@ impl Wallet {
         });
         for (request, sent) in requests.iter().zip(futures::future::join_all(outcomes).await) {
             results.push(match sent {
-                Some(sent) => received(sent, request.idempotency_key.as_deref(), endpoint, &mut ended),
+                Some(sent) => received(sent, request.idempotency_key.as_deref(), endpoint, ended),
                 None => Err(end.clone().expect_err("a run that has ended well has an outcome for each request")),
             });
         }
-        drop(sender.journal.close(&ended));
+        if *has_signed {
+            drop(sender.journal.close(&std::mem::take(ended)));
+        }
         end
     }
 }
