@@ -158,10 +158,8 @@ impl<'a> StoredHistory<'a> {
     pub fn new(reader: &'a dyn Reader, epoch: Epoch) -> StoredHistory<'a> {
         StoredHistory { reader, epoch }
     }
-}
 
-impl StoredHistory<'_> {
-    /// The history as its appender needs it. Returns `None` unless this store has executed or fetched the cut.
+    /// The size and the peaks of the history, which are enough to append to it. Returns `None` unless this store has executed or fetched the cut.
     #[must_use]
     pub fn frontier(&self) -> Option<History> {
         let size = self.size();

@@ -36,8 +36,3 @@ pub use head::{Cut, Head};
 pub use segment::Segment;
 pub use span::{Epochs, Span};
 pub use trust::Trust;
-
-/// Locks a value that is valid after every step, so that a panic of another thread does not matter.
-fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
-}

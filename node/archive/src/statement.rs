@@ -154,8 +154,8 @@ pub struct Statement {
     pub closing: Boundary,
     /// What has happened in between, by epoch.
     pub lines: Vec<Line>,
-    /// For each day with lines, heads that begin with the epochs of its first and its last line, in order. Times ascend with the epochs, so
-    /// they prove the day of every line. Proving each line's own time would take a head for each.
+    /// Heads that prove the day of every line. Each day that has lines gets one head for the epoch of its first line, and one for that of its
+    /// last. Times ascend with the epochs, so all lines between the two are of the same day.
     pub dates: Vec<Head>,
 }
 

@@ -1,7 +1,7 @@
 //! What a reader of an archive trusts: the genesis, and the committees that hand-overs have proven since.
 
 use crate::error::Flaw;
-use crate::lock;
+use smt_base::lock;
 use smt_consensus::Network;
 use smt_types::header::HeaderSignature;
 use smt_types::{Amount, CachedChecker, Checker, Committee, Epoch, HandOver, ShardAddress, SnapshotHeader, Succession};

@@ -11,3 +11,8 @@ pub mod resources;
 pub mod text;
 pub mod usage;
 pub mod version;
+
+/// Locks a mutex, even if another thread has panicked while holding it. Use it only for values that are valid after every single change.
+pub fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+}

@@ -10,12 +10,13 @@ use smt_api::EventSink;
 use smt_api::schema::{self, StagesEvent, StagesText};
 use smt_api::stage::{GIVEN_UP_KEPT, GIVEN_UP_MAX, STAGES_FOLLOWED, Stage, core_stage, end_stage};
 use smt_api::wire::Decimal;
+use smt_base::lock;
 use smt_consensus::{Event, Reject};
 use smt_types::header::CertifiedHeader;
 use smt_types::{Digest, Epoch, PaymentId, SignedPayment};
 use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Instant;
 use tokio::sync::{broadcast, watch};
 
@@ -115,11 +116,6 @@ impl Default for Events {
             accounts: Mutex::default(),
         }
     }
-}
-
-/// Locks a table. It is valid even after a panic: each change is a single insertion or removal.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// A stage's bit in `subscribed`; 0 for stages without events.

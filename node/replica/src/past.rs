@@ -8,13 +8,14 @@ use smt_archive::frame::Frame;
 use smt_archive::listing::segment_name;
 use smt_archive::span::{WINDOW_EPOCHS, union};
 use smt_archive::{ArchiveError, Epochs, Folder, Head, Span, Trust, balances, receipt, segment};
+use smt_base::lock;
 use smt_consensus::{Column, Reader, Write, stored};
 use smt_ledger::history::Body;
 use smt_store::disk::Committed;
 use smt_store::{KeyRange, Order, Store};
 use smt_types::proof::{HistoryReceipt, Record};
 use smt_types::{Address, Canonical as _, Digest, Epoch};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use tracing::error;
 
 /// The bytes of a segment in one answer to a peer. Only the last answer is shorter.
@@ -88,10 +89,6 @@ pub struct Past {
     last_cut: Mutex<Option<Arc<Decided>>>,
     /// The frame that was made last, with its epoch. A large one is sent in several parts.
     last_frame: Mutex<Option<(u64, Arc<Frame>)>>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Past {

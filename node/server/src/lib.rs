@@ -43,7 +43,4 @@ mod status;
 mod subscriptions;
 pub mod tasks;
 
-/// What the locks of this crate guard is valid at every step, so a panic of another thread does not matter.
-fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
-}
+use smt_base::lock;
