@@ -179,7 +179,9 @@ impl Log {
         let gap =
             (self.ready.position.saturating_add(1)..u64::MAX).find(|position| !self.entries.contains_key(position));
         let known = [Some(self.last), self.fixed.as_ref().map(|certificate| certificate.point)];
-        let replaced = known.into_iter().flatten().filter_map(|point| self.missing(point));
+        // A certificate can be older than the last cut. Its entry is gone then, and asking for it again and again would bring no later one.
+        let open = known.into_iter().flatten().filter(|point| point.position > self.ready.position);
+        let replaced = open.filter_map(|point| self.missing(point));
         replaced.map(|point| point.position).chain(gap).min().unwrap_or_default()
     }
 
