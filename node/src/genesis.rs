@@ -4,13 +4,15 @@
 //! | --- | --- |
 //! | `operator` | `genesis operator`: an operator's secret keys and public file |
 //! | `build` | `genesis build`: the genesis, from public files alone |
+//! | `export` | `genesis export`: what a stopped store contributes to a restart |
 //! | `words` | `genesis show`, and what the other commands print |
 //! | `development` | `genesis --seed`: a development network with all its keys |
 
 mod build;
 mod development;
+mod export;
 mod operator;
-mod words;
+pub(crate) mod words;
 
 use crate::run::replica_files::network_from;
 use anyhow::Context as _;
@@ -21,7 +23,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
-/// Found a network, or describe one.
+/// Found a network, restart one, or describe one.
 ///
 /// For a test network or a network of value, each node operator runs `genesis operator` and sends the public file to a coordinator. The
 /// coordinator writes a description, from which everybody builds the same genesis with `genesis build`. No secret leaves its machine.
@@ -48,6 +50,11 @@ enum Action {
     /// The same files give the same genesis hash on every machine, so each operator should build it and compare. The seats are spread as
     /// evenly as possible, and the output says who could stop or fork a shard alone.
     Build(build::BuildCommand),
+    /// Export the store of a stopped node, so that a new genesis can continue its network.
+    ///
+    /// An export has the shard's state, and the payments and operations that came after its last cut. It holds no secret key, but on a
+    /// closed network it shows the state of all objects. The store is not changed. `genesis build --from` and `dev --from` read exports.
+    Export(export::ExportCommand),
     /// Describe a genesis in words: kind, shards, money, limits and seats.
     Show {
         /// A genesis file, or a directory with genesis.bin. If the directory has network.toml too, the operators are shown
@@ -64,6 +71,7 @@ impl GenesisCommand {
         match &self.action {
             Some(Action::Operator(operator)) => operator.run(),
             Some(Action::Build(build)) => build.run(),
+            Some(Action::Export(export)) => export.run(),
             Some(Action::Show { path }) => show(path),
             None => self.development.run(),
         }

@@ -57,7 +57,8 @@ const VERSION: &str = match option_env!("SMT_RELEASE") {
 #[command(version = VERSION, arg_required_else_help = true)]
 #[command(after_help = "Start with `smt-node dev`. The book is in share/doc/smt-node/book of the archive, or of /usr.")]
 struct Cli {
-    /// Log filter, such as `info` or `smt_node=debug,info`. Logs go to standard error [env: SMT_LOG] [default: warn]
+    /// Log filter, such as `info` or `smt_node=debug,info`. Logs go to standard error [env: SMT_LOG] [default: smt_node=info,warn
+    /// for `run` and `join`, and otherwise warn]
     #[arg(long, global = true, value_name = "FILTER")]
     log: Option<String>,
     #[command(subcommand)]
@@ -174,7 +175,9 @@ fn with_settings<S: Settings>(
     match logging::set_up(&filter) {
         Ok(()) => {
             warn_of_strange_variables(layered.ignored());
-            ended(run(&layered))
+            let code = ended(logging::detach().map_err(anyhow::Error::new).and_then(|()| run(&layered)));
+            logging::flush();
+            code
         }
         Err(error) => wrong(&format!("log is {filter:?} in {}: {error}", layered.origin("log"))),
     }

@@ -10,6 +10,7 @@
 #   python      Python 3.11 with the client's libraries, pytest and DuckDB. Sets CLIENT_PYTHON and PYTHONPATH
 #   node        Node 20 and npm
 #   chromium    a browser
+#   prometheus  Prometheus and promtool
 #   linter      shellcheck, for the shell scripts
 
 # The needs that no package of this system meets, each with advice for the user.
@@ -37,6 +38,7 @@ provide() {
   if wants build python && ! has python3; then packages+=(python3); fi
   if wants python && ! python3 -c 'import ensurepip' 2>/dev/null; then packages+=(python3-venv); fi
   if wants chromium && ! has chromium && ! has chromium-browser && ! has google-chrome; then packages+=(chromium); fi
+  if wants prometheus && ! { has prometheus && has promtool; }; then packages+=(prometheus); fi
   if wants linter && ! has shellcheck; then packages+=(shellcheck); fi
   if wants node && ! has_node && ! has micromamba && apt_has_node; then packages+=(nodejs npm); fi
   install_packages "${packages[@]}"

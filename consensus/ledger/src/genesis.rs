@@ -2,7 +2,9 @@
 
 use crate::error::LedgerError;
 use crate::ledger::{ShardLedger, account_trie, genesis_accounts};
+use smt_types::LogPoint;
 use smt_types::crypto::Field;
+use smt_types::genesis::StartState;
 use smt_types::hierarchy::Tree;
 use smt_types::proof::StateParts;
 use smt_types::{Address, Amount, Committee, Digest, Genesis, ShardAddress, SnapshotHeader};
@@ -43,7 +45,12 @@ impl GenesisState {
             let own = |(address, _): &(Address, Amount)| shard.contains(address);
             let balances = std::iter::from_fn(|| accounts.next_if(own));
             let root = account_trie(shard, &genesis_accounts(balances))?.root();
-            let parts = StateParts { accounts: Digest(root.hash), supply: Amount(root.sum), ..empty };
+            let parts = match genesis.start_of(shard) {
+                Some(StartState { accounts, supply, objects, position }) => {
+                    StateParts { accounts, supply, objects, log: LogPoint { position, ..empty.log }, ..empty }
+                }
+                None => StateParts { accounts: Digest(root.hash), supply: Amount(root.sum), ..empty },
+            };
             let header = SnapshotHeader::genesis(committee, parts.digest(), parts.supply);
             headers.push(SnapshotHeader { rules: genesis.rules, ..header });
         }

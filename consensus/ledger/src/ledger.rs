@@ -75,6 +75,8 @@ pub struct ShardLedger {
 impl ShardLedger {
     /// The genesis state of `shard` and its snapshot at epoch 0. [`ShardLedger::writes`] gives its durable form.
     ///
+    /// If the genesis continues a network, this ledger is empty. Its real state comes from [`ShardLedger::from_contents`].
+    ///
     /// # Errors
     /// [`LedgerError::Accounts`] for a genesis that [`Genesis::check_shape`] refuses.
     pub fn genesis(genesis: &Genesis, shard: ShardAddress) -> Result<(ShardLedger, Snapshot), LedgerError> {
@@ -87,21 +89,7 @@ impl ShardLedger {
         genesis: &Genesis,
         balances: impl Iterator<Item = (Address, Amount)>,
     ) -> Result<(ShardLedger, Snapshot), LedgerError> {
-        let accounts = genesis_accounts(balances);
-        let levels = SierpinskiClock::new(shard.level());
-        let limits = genesis.limits;
-        let objects = (genesis.rules, States::new(), LogPoint::default());
-        let fee_account = genesis.fee_account(shard);
-        let parts = CutParts {
-            limits,
-            fee_account,
-            epoch: Epoch(0),
-            links: BTreeMap::new(),
-            history: History::new(),
-            levels,
-            objects,
-        };
-        let ledger = ShardLedger::from_parts(shard, accounts, parts, None)?;
+        let ledger = ShardLedger::at_start(shard, genesis, genesis_accounts(balances), States::new(), 0)?;
         let snapshot = Snapshot {
             state: ledger.state_root(),
             supply: ledger.supply(),
@@ -110,6 +98,26 @@ impl ShardLedger {
             displaced: Vec::new(),
         };
         Ok((ledger, snapshot))
+    }
+
+    /// A ledger at epoch 0 with these accounts and objects, whose log begins after `position`.
+    pub(crate) fn at_start(
+        shard: ShardAddress,
+        genesis: &Genesis,
+        accounts: Vec<(Address, Account)>,
+        states: States,
+        position: u64,
+    ) -> Result<ShardLedger, LedgerError> {
+        let parts = CutParts {
+            limits: genesis.limits,
+            fee_account: genesis.fee_account(shard),
+            epoch: Epoch(0),
+            links: BTreeMap::new(),
+            history: History::new(),
+            levels: SierpinskiClock::new(shard.level()),
+            objects: (genesis.rules, states, LogPoint { position, ..LogPoint::default() }),
+        };
+        ShardLedger::from_parts(shard, accounts, parts, None)
     }
 
     /// Builds the tries over what a cut is made of. `saved` is what the store holds of these accounts, if they were read from it.

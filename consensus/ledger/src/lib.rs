@@ -33,6 +33,7 @@
 //! No clock, no disk, no threads, no iteration in hash order.
 
 mod account;
+mod contents;
 mod error;
 mod execution;
 pub mod genesis;
@@ -50,6 +51,7 @@ pub mod snapshot;
 mod store;
 mod tries;
 
+pub use contents::Contents;
 pub use error::LedgerError;
 pub use genesis::GenesisState;
 pub use ledger::ShardLedger;

@@ -46,6 +46,7 @@
 //! | | `dry_run` | one call of a module on the state of a program's unit test |
 //! | cuts | `pinned` | the rows of a cut that is served to other nodes |
 //! | | `cuts` | the state at each cut, its trie and its proofs |
+//! | | `stopped` | how the objects of a stopped shard move to a new genesis |
 
 mod bill;
 mod browse;
@@ -98,6 +99,7 @@ mod scheduled;
 mod simulation;
 mod size;
 mod state;
+mod stopped;
 mod structure;
 mod tab;
 mod tables;
@@ -133,6 +135,7 @@ pub use simulation::{Attempt, Simulated, Writes};
 pub use size::{OBJECT_BYTES, Quota, UNITS_KEY, Usage, compiled_cost, row_cost, units_for};
 pub use smt_types::proof::{trie_key, value_digest};
 pub use state::{MAX_KEY_BYTES, MAX_VALUE_BYTES, StateEntry};
+pub use stopped::{Inheritance, Stopped, TooMuchGas};
 pub use structure::{MAX_MODULE_BYTES, imports};
 pub use tables::INDEX;
 pub use trial::{Trial, Tried};

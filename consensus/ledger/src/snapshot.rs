@@ -158,7 +158,11 @@ impl Opening {
         self.check()
     }
 
-    fn check(&self) -> Result<(), SnapshotError> {
+    /// Checks that everything is what the header commits to, but not who has signed the header.
+    ///
+    /// # Errors
+    /// [`SnapshotError`] naming the first fault.
+    pub fn check(&self) -> Result<(), SnapshotError> {
         let (header, parts) = (&self.certified.header, &self.parts);
         same("parts of the state", parts.digest(), header.state)?;
         let of_ledger = |source| crate::LedgerError::Accounts { shard: header.shard, source };

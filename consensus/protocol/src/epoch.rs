@@ -130,8 +130,9 @@ pub(crate) struct EpochState {
     pub(crate) approved: Vec<Reconfiguration>,
     /// Epoch and approvals of each member's newest report. Only operators read this.
     pub(crate) reported: BTreeMap<ReplicaIndex, (Epoch, Vec<Reconfiguration>)>,
-    /// When each member last sent a report here, in time for its cut or not.
-    reported_at: BTreeMap<ReplicaIndex, u64>,
+    /// When each member last sent a report here, in time for its cut or not. A member repeats its report until the cut is made, so this
+    /// shows who still signs even in a shard without a quorum. It includes this replica.
+    pub(crate) reported_at: BTreeMap<ReplicaIndex, u64>,
     /// What a cut has announced and does not hold yet.
     pub(crate) announced: Option<Reconfiguration>,
     /// The shard's cuts have stopped.

@@ -125,7 +125,12 @@ impl Order {
 
     /// After a start: goes on from the newest cut with what is stored of the log beyond it.
     pub(crate) fn restore(&mut self, cx: &mut Cx<'_>, decided: Epoch) {
-        let cut = stored::decision(cx.reader, decided).map_or_else(LogHead::default, |decision| decision.value.log);
+        // The log of a network that continues another one does not begin at 0.
+        let start = LogHead {
+            end: smt_types::LogPoint { position: cx.ledger.ran(), ..Default::default() },
+            ..LogHead::default()
+        };
+        let cut = stored::decision(cx.reader, decided).map_or(start, |decision| decision.value.log);
         self.log = Log::new(&cx.id.committee, cx.me().replica, cut);
         if let Some(fixed) = stored::log_proof(cx.reader) {
             self.log.prove(fixed);

@@ -56,6 +56,12 @@ impl<L: Ledger> Replica<L> {
         &self.parts.epoch.reported
     }
 
+    /// When each seat last sent a signed report, in microseconds since 1970. It covers this committee, since this replica started.
+    #[must_use]
+    pub fn signed_at(&self) -> &BTreeMap<ReplicaIndex, u64> {
+        &self.parts.epoch.reported_at
+    }
+
     /// Whether this replica may sign, and why not.
     #[must_use]
     pub fn voting(&self) -> &Voting {

@@ -59,6 +59,8 @@ pub struct Caller {
     pub shard: ShardAddress,
     /// Whether its operations expire within seconds. Nothing waits for them.
     pub is_hasty: bool,
+    /// Whether it has stopped calling, because a restart has moved its registry or its gas.
+    pub is_retired: bool,
     /// What it has called, in order.
     pub called: Vec<Called>,
 }
@@ -77,7 +79,17 @@ pub fn callers(shape: &Shape, has_traders: bool) -> Vec<Caller> {
             let pays = object == registry_of(shard) || (has_prices && number == 1);
             let (key, payer) = (key_of(shard, number), if pays { Payer::Caller } else { Payer::Object });
             let is_hasty = number == CALLERS as u64 - 1;
-            Caller { key, object, payer, may_go_unpaid: false, traders, shard, is_hasty, called: Vec::new() }
+            Caller {
+                key,
+                object,
+                payer,
+                may_go_unpaid: false,
+                traders,
+                shard,
+                is_hasty,
+                is_retired: false,
+                called: Vec::new(),
+            }
         };
         let registry = (has_traders || has_prices).then(|| registry_of(shard));
         [built_in(shard); CALLERS].into_iter().chain(registry).zip(0..).map(caller)
@@ -113,7 +125,16 @@ impl Caller {
     /// Whether it counts in the built-in table.
     #[must_use]
     pub fn is_counting(&self) -> bool {
-        self.object == built_in(self.shard)
+        (0..=self.shard.level()).any(|level| self.object == built_in(self.object.shard(level)))
+    }
+
+    /// Moves to a restarted network. It keeps the operations that have run, gives the others up, and begins a new lane.
+    pub fn move_to(&mut self, level: u8, has_run: impl Fn(&SignedOperation) -> bool) {
+        self.shard = self.object.shard(level);
+        self.called.retain(|called| !self.is_hasty && has_run(&called.signed));
+        for called in &mut self.called {
+            (called.is_answered, called.signed.operation.expires_us) = (true, 0);
+        }
     }
 
     /// The address of its key.

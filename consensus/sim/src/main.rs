@@ -27,6 +27,7 @@ const USAGE: &str = "smt-sim: seeded simulation of whole networks, with faults, 
   --shards N        1, 3, 9 or 27 shards of three replicas; otherwise each seed draws three to nine replicas
   --liars N         a committee of nine with N Byzantine replicas, in each of these forms
   --small           each seed draws small limits, committees of three, four or nine, and opponents without a script
+  --restart         a new genesis continues the network from a random moment, with lost stores or more shards
   --routed          districts of three shards, so that credits take two hops among 9 shards (the default) and three among 27
   --seats           every seed replaces seats; with --no-seats none does, and otherwise a third
   --lying-sequencer a committee of nine whose first sequencer signs two entries at each position, while another member withholds
@@ -87,6 +88,7 @@ fn switch(options: &mut Options, flag: &str) -> bool {
         "--seats" | "--no-seats" => options.seats = Some(flag == "--seats"),
         "--small" => options.small = true,
         "--routed" => options.routed = true,
+        "--restart" => options.restart = true,
         "--lying-sequencer" => options.lying_sequencer = true,
         _ => return false,
     }

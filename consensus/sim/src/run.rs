@@ -30,6 +30,8 @@ pub struct Options {
     /// Districts have three shards, so that credits pass through other shards, and only partners are connected. There are nine shards unless
     /// `level` is given. `liars`, `lying_sequencer` and `small` are ignored.
     pub routed: bool,
+    /// The network stops at a random moment, and a new genesis continues it. It may have lost stores by then, and it may grow.
+    pub restart: bool,
 }
 
 impl Options {
@@ -48,7 +50,8 @@ impl Options {
         let sequencer = if self.lying_sequencer { " --lying-sequencer" } else { "" };
         let small = if self.small { " --small" } else { "" };
         let routed = if self.routed { " --routed" } else { "" };
-        let kind = format!("--liars {liars}{shards}{seats}{sequencer}{small}{routed}");
+        let restart = if self.restart { " --restart" } else { "" };
+        let kind = format!("--liars {liars}{shards}{seats}{sequencer}{small}{routed}{restart}");
         format!("smt-sim --seed {seed} --seconds {seconds} {kind} --trace")
     }
 }
@@ -65,6 +68,7 @@ impl Default for Options {
             lying_sequencer: false,
             small: false,
             routed: false,
+            restart: false,
         }
     }
 }

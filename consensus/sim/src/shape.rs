@@ -3,7 +3,11 @@
 use crate::keys;
 use smt_consensus::Network;
 use smt_consensus::routes::Routes;
+use smt_ledger::Contents;
 use smt_ledger::GenesisState;
+use smt_ledger::ShardLedger;
+use smt_restart::{LastCut, RestartError};
+use smt_types::LogPoint;
 use smt_types::codec::Bounded;
 use smt_types::message::NodeId;
 use smt_types::{Address, Amount, Committee, Genesis, Limits, NetworkId, Prices, PublicKey, Rules, ShardAddress};
@@ -62,11 +66,43 @@ pub struct Shape {
     pub owners: Vec<Owner>,
     /// With prices, one rich owner in each shard, who buys storage and gas for others. Nobody pays these.
     pub patrons: Vec<Owner>,
+    /// The start state of each shard, if the network continues another one.
+    pub starts: Vec<Contents>,
     /// The seats that are partners across shards and have the same index.
     partners: BTreeSet<(NodeId, NodeId)>,
 }
 
 impl Shape {
+    /// The network that continues this one after its last cut. It has the same owners, and shards of at least this one's level.
+    ///
+    /// # Errors
+    /// The restart refuses it.
+    pub fn successor(&self, cut: &LastCut, level: u8, replicas: usize) -> Result<Shape, RestartError> {
+        let template = shape_along(level, replicas, self.genesis.limits, self.network.routes);
+        let (genesis, starts) =
+            cut.continue_in(Genesis { accounts: Bounded::default(), ..template.genesis.clone() })?;
+        let moved = |owners: &[Owner]| {
+            owners.iter().map(|owner| Owner { shard: owner.address.shard(level), ..*owner }).collect()
+        };
+        Ok(assemble(genesis, self.network.routes, moved(&self.owners), moved(&self.patrons), starts))
+    }
+
+    /// The point after which the log of a shard begins.
+    #[must_use]
+    pub fn log_start(&self, shard: ShardAddress) -> LogPoint {
+        LogPoint { position: self.genesis.start_of(shard).map_or(0, |start| start.position), ..LogPoint::default() }
+    }
+
+    /// The ledger with which a shard starts.
+    #[must_use]
+    pub fn first_ledger(&self, shard: ShardAddress) -> ShardLedger {
+        let Some(start) = self.genesis.start_of(shard) else {
+            return ShardLedger::genesis(&self.genesis, shard).unwrap().0;
+        };
+        ShardLedger::from_contents(&self.genesis, shard, self.starts[shard.index() as usize].clone(), start.position)
+            .unwrap()
+    }
+
     /// Whether two seats would be connected in a large network, where a replica has only one partner in each adjacent shard.
     #[must_use]
     pub fn connects(&self, one: NodeId, other: NodeId) -> bool {
@@ -126,13 +162,6 @@ fn build(level: u8, replicas: usize, limits: Limits, routes: Routes) -> Shape {
     accounts.sort_unstable();
     let keys_of =
         |shard: usize| (0..replicas).map(|r| keys::replica_keys((shard * replicas + r) as u64)).collect::<Vec<_>>();
-    let committees: Vec<Committee> = shards
-        .iter()
-        .enumerate()
-        .map(|(number, shard)| {
-            Committee::assume_possessed(NETWORK, *shard, keys_of(number)).expect("keys are distinct")
-        })
-        .collect();
     let genesis = Genesis {
         network: NETWORK,
         purpose: smt_types::Purpose::Development,
@@ -147,7 +176,18 @@ fn build(level: u8, replicas: usize, limits: Limits, routes: Routes) -> Shape {
         access: smt_types::Access::Open,
         currency: None,
         pool: None,
+        predecessor: None,
     };
+    assemble(genesis, routes, owners, patrons, Vec::new())
+}
+
+fn assemble(genesis: Genesis, routes: Routes, owners: Vec<Owner>, patrons: Vec<Owner>, starts: Vec<Contents>) -> Shape {
+    let (level, replicas) = (genesis.level, genesis.committees[0].len());
+    let shards: Vec<ShardAddress> = ShardAddress::all(level).collect();
+    let committee = |(shard, keys): (&ShardAddress, &Bounded<_, _>)| {
+        Committee::assume_possessed(NETWORK, *shard, keys.to_vec()).unwrap()
+    };
+    let committees: Vec<Committee> = shards.iter().zip(genesis.committees.iter()).map(committee).collect();
     let state = GenesisState::build(&genesis, &committees).expect("the genesis is well formed");
     let network = Network {
         id: NETWORK,
@@ -163,5 +203,5 @@ fn build(level: u8, replicas: usize, limits: Limits, routes: Routes) -> Shape {
     let seats = shards.iter().flat_map(|shard| network.seats(*shard));
     let pairs = seats.flat_map(|seat| network.partners(seat).into_iter().map(move |partner| (seat, partner)));
     let partners = pairs.filter(|(seat, partner)| seat.replica == partner.replica).collect();
-    Shape { level, replicas, shards, network: Arc::new(network), genesis, owners, patrons, partners }
+    Shape { level, replicas, shards, network: Arc::new(network), genesis, owners, patrons, starts, partners }
 }

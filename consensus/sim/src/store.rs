@@ -6,7 +6,6 @@
 use crate::random::Random;
 use crate::shape::Shape;
 use smt_consensus::ports::{Column, Reader, Write};
-use smt_ledger::ShardLedger;
 use smt_types::ShardAddress;
 use std::collections::BTreeMap;
 
@@ -24,7 +23,7 @@ impl Store {
     /// The disk of a replica that has never run.
     #[must_use]
     pub fn genesis(shape: &Shape, shard: ShardAddress) -> Store {
-        let (ledger, _) = ShardLedger::genesis(&shape.genesis, shard).unwrap();
+        let ledger = shape.first_ledger(shard);
         let mut store = Store::default();
         store.write(&ledger.writes());
         store.sync();

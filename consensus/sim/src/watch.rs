@@ -12,6 +12,7 @@
 //! | [`seats`] | 19 to 21: what a closing cut holds, who signs before and after it, and that a global cut shows it |
 //! | [`rogue`] | 30: whatever another shard signs, a shard holds no more than all money |
 //! | [`routes`] | 35: credits keep to their routes and their order, and leave nothing behind where they pass through |
+//! | [`restart`] | 36: a new genesis keeps all money and all that was final, and repeats nothing |
 //! | [`budget`] | 26: objects use no more fuel and bytes than their shard's budgets allow |
 //! | [`gas`] | 31 to 34: money backs all gas, work is paid for by its payer alone, and a sponsor loses at most its rates |
 //! | [`states`] | 2 (equal applied set, equal live balances), 7 trie root independent of order, 27 storage is paid for |
@@ -28,6 +29,7 @@ pub mod model;
 pub mod objects;
 pub mod order;
 pub mod records;
+pub mod restart;
 pub mod rogue;
 pub mod routes;
 pub mod seats;

@@ -42,6 +42,7 @@ mod pace;
 mod pruning;
 mod relays;
 mod replicas;
+mod restart;
 mod seats;
 mod trouble;
 mod wire;
@@ -83,6 +84,7 @@ enum Event {
     Stray { shard: ShardAddress, every: u64, seq: u64 },
     Look,
     Outage,
+    NewGenesis,
     End,
 }
 
@@ -285,6 +287,12 @@ pub struct World {
     heard: BTreeMap<ShardAddress, u64>,
     operators: seats::Operators,
     watch: Watch,
+    /// The restart that is still to come.
+    restart: Option<restart::Plan>,
+    /// Whether a restart has lost entries of a log, so that the counts of programs no longer fit each other.
+    has_lost_entries: bool,
+    /// The shard whose time a restart has set back. Its scheduled calls keep their delay, so they run before the time that they have named.
+    set_back: Option<ShardAddress>,
     /// What happened so far.
     pub counts: Counts,
     digest: Option<Digest>,
@@ -296,7 +304,7 @@ impl World {
     /// The network that `seed` draws.
     #[must_use]
     pub fn new(seed: u64, options: Options) -> World {
-        let Options { seconds, trace, liars, level, digest, seats, lying_sequencer, small, routed } = options;
+        let Options { seconds, trace, liars, level, digest, seats, lying_sequencer, small, routed, restart } = options;
         let (small, lying_sequencer) = (small && !routed, lying_sequencer && !routed);
         let (liars, level) = match (routed, small) {
             (true, _) => (0, level.or(Some(2))),
@@ -326,6 +334,7 @@ impl World {
             faults.call_every = 300_000;
         }
         (faults.prices, faults.resizes) = (seed % 4 == 1, seed % 18 == 9);
+        let restart = restart.then(|| restart::Plan::draw(seed, &mut faults));
         let limits = if faults.prices { PRICED } else { smt_types::Limits::DEVELOPMENT };
         // So few that ordinary traffic makes cuts return payments and messages.
         let limits = if faults.traders && seed.is_multiple_of(2) {
@@ -333,7 +342,9 @@ impl World {
         } else {
             limits
         };
-        faults.draw_hostile(seed);
+        if restart.is_none() {
+            faults.draw_hostile(seed);
+        }
         let limits = if faults.hostile { hostile::LIMITS } else { limits };
         let shape = shape_along(faults.level, faults.replicas, limits, if routed { SHRUNK } else { Routes::STANDARD });
         let mut nodes = Vec::new();
@@ -357,6 +368,9 @@ impl World {
             certified_min: options.certified_min(),
             counts: Counts { replicas: shape.replicas, ..Counts::default() },
             rogue,
+            restart,
+            has_lost_entries: false,
+            set_back: None,
             watch: Watch::new(shape.clone()),
             links: lasting::links(nodes.len(), faults.link_max, &mut lasting),
             pace: pace::Pace::new(&shape),
@@ -393,12 +407,13 @@ impl World {
         } else if world.faults.liars > 0 {
             world.honest_shards().into_iter().for_each(|shard| world.corrupt(shard));
         }
+        world.add_patrons();
         world.prepare();
+        world.plan_restart();
         world
     }
 
     fn prepare(&mut self) {
-        self.add_patrons();
         self.watch.clocks_stray = self.faults.wrong_clock + self.faults.leap > 0 || self.faults.liars > 0;
         for node in 0..self.nodes.len() {
             let delay = self.random.below(100_000);
@@ -532,6 +547,7 @@ impl World {
                 Event::CorrectClock { node } => self.correct_clock(node),
                 Event::Stray { shard, every, seq } => self.stray(shard, every, seq)?,
                 Event::Outage => self.outage(),
+                Event::NewGenesis => self.restart_network()?,
                 Event::Look => {
                     self.look()?;
                     self.keeps_pace()?;

@@ -1,5 +1,9 @@
 //! Genesis: a network's shape, its committees and its money.
 
+mod predecessor;
+
+pub use predecessor::{Ancestor, LastHeader, MAX_ANCESTORS, PoolOrigin, Predecessor, StartState};
+
 use crate::address::Hrp;
 use crate::codec::{Bounded, DecodeError};
 use crate::committee::{Committee, CommitteeError, MAX_REPLICAS};
@@ -141,9 +145,12 @@ pub struct Genesis {
     /// The name and decimals of its money, if it has them. They follow the byte 2.
     #[borsh(serialize_with = "write_currency")]
     pub currency: Option<Currency>,
-    /// Its shielded pool, if it has one. That ends the file, after the byte 3. A development network has a pool even without this.
+    /// Its shielded pool, if it has one. That follows the byte 3. A development network has a pool even without this.
     #[borsh(serialize_with = "write_pool")]
     pub pool: Option<Box<NamedPool>>,
+    /// The network that it continues, if any. That ends the file, after the byte 4. Such a genesis lists no `accounts`.
+    #[borsh(serialize_with = "write_predecessor")]
+    pub predecessor: Option<Box<Predecessor>>,
 }
 
 fn write_currency<W: io::Write>(currency: &Option<Currency>, writer: &mut W) -> io::Result<()> {
@@ -152,6 +159,10 @@ fn write_currency<W: io::Write>(currency: &Option<Currency>, writer: &mut W) -> 
 
 fn write_pool<W: io::Write>(pool: &Option<Box<NamedPool>>, writer: &mut W) -> io::Result<()> {
     pool.as_ref().map_or(Ok(()), |pool| (3u8, pool).serialize(writer))
+}
+
+fn write_predecessor<W: io::Write>(predecessor: &Option<Box<Predecessor>>, writer: &mut W) -> io::Result<()> {
+    predecessor.as_ref().map_or(Ok(()), |predecessor| (4u8, predecessor).serialize(writer))
 }
 
 /// The byte that announces the next optional part of a genesis file, or `None` at its end.
@@ -172,17 +183,33 @@ impl BorshDeserialize for Genesis {
             Some(2) => (Some(Currency::deserialize_reader(reader)?), next_tag(reader)?),
             tag => (None, tag),
         };
-        let pool = match tag {
+        let (pool, tag) = match tag {
+            Some(3) => (Some(Box::deserialize_reader(reader)?), next_tag(reader)?),
+            tag => (None, tag),
+        };
+        let predecessor = match tag {
             None => None,
-            Some(3) => Some(Box::deserialize_reader(reader)?),
+            Some(4) => Some(Box::deserialize_reader(reader)?),
             Some(_) => {
                 return Err(crate::codec::invalid(
-                    "only the access, the currency and the pool may follow the fee accounts",
+                    "only the access, the currency, the pool and the predecessor may follow the fee accounts",
                 ));
             }
         };
         let simplest = Genesis::development(network, level, committees, accounts);
-        Ok(Genesis { purpose, epoch_ms, faucets, rules, limits, fee_accounts, access, currency, pool, ..simplest })
+        Ok(Genesis {
+            purpose,
+            epoch_ms,
+            faucets,
+            rules,
+            limits,
+            fee_accounts,
+            access,
+            currency,
+            pool,
+            predecessor,
+            ..simplest
+        })
     }
 }
 
@@ -233,6 +260,11 @@ pub enum GenesisError {
     /// Fee accounts that do not match the prices or the shards.
     #[error("a network with prices needs one fee account for each shard, a key of that shard; one without has none")]
     FeeAccounts,
+    /// A predecessor that does not fit the rest of the genesis.
+    #[error(
+        "a genesis that continues a network must name it, have one start state for each shard, and list no accounts"
+    )]
+    Predecessor,
 }
 
 impl Genesis {
@@ -259,6 +291,7 @@ impl Genesis {
             access: Access::Open,
             currency: None,
             pool: None,
+            predecessor: None,
         }
     }
 
@@ -364,6 +397,11 @@ impl Genesis {
         if let Some(index) = self.accounts.windows(2).position(|pair| matches!(pair, [(a, _), (b, _)] if a >= b)) {
             return Err(GenesisError::Order(index));
         }
+        if let Some(Predecessor { ancestors, starts, .. }) = self.predecessor.as_deref()
+            && (ancestors.is_empty() || starts.len() != want || !self.accounts.is_empty())
+        {
+            return Err(GenesisError::Predecessor);
+        }
         self.limits.check(self.supply()?)?;
         let mut named = ShardAddress::all(self.level).zip(self.fee_accounts.iter());
         let count = if self.limits.prices.is_some() { want } else { 0 };
@@ -378,10 +416,31 @@ impl Genesis {
     /// # Errors
     /// [`GenesisError::Supply`] if it does not fit 64 bits.
     pub fn supply(&self) -> Result<Amount, GenesisError> {
-        self.accounts
-            .iter()
-            .try_fold(Amount::ZERO, |sum, (_, amount)| sum.checked_add(*amount))
-            .ok_or(GenesisError::Supply)
+        let taken_over = self.predecessor.iter().flat_map(|old| old.starts.iter()).map(|start| start.supply);
+        let mut amounts = self.accounts.iter().map(|(_, amount)| *amount).chain(taken_over);
+        amounts.try_fold(Amount::ZERO, Amount::checked_add).ok_or(GenesisError::Supply)
+    }
+
+    /// The networks that this one continues, the most recent first.
+    #[must_use]
+    pub fn ancestors(&self) -> &[Ancestor] {
+        self.predecessor.as_ref().map_or(&[], |old| &old.ancestors)
+    }
+
+    /// The state that a shard takes over from the predecessor; `None` if the network has none.
+    #[must_use]
+    pub fn start_of(&self, shard: ShardAddress) -> Option<StartState> {
+        self.predecessor.as_ref()?.starts.get(usize::try_from(shard.index()).ok()?).copied()
+    }
+
+    /// Where the network's shielded pool is founded: on an ancestor, or else on this network, whose genesis hash is `hash`.
+    #[must_use]
+    pub fn pool_origin(&self, hash: Digest) -> PoolOrigin {
+        self.predecessor.as_ref().and_then(|old| old.pool).unwrap_or(PoolOrigin {
+            network: Ancestor { network: self.network, genesis_hash: hash },
+            level: self.level,
+            unit_price: self.limits.prices.map_or(Amount::ZERO, |prices| prices.unit_price),
+        })
     }
 
     /// BLAKE3 of the file's bytes.

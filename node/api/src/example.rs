@@ -154,6 +154,7 @@ pub fn genesis() -> (Genesis, GenesisState) {
         access: smt_types::Access::Open,
         currency: None,
         pool: None,
+        predecessor: None,
     };
     let committees = genesis.check().expect("nine replicas with different seeds are three committees");
     let state = GenesisState::build(&genesis, &committees).expect("three balances make a state");

@@ -118,13 +118,18 @@ impl Balances {
         balances.trie().map(|_| balances).map_err(invalid)
     }
 
-    /// Reads and verifies the checkpoint of an epoch. That of epoch 0 is in the genesis.
+    /// Reads and verifies the checkpoint of an epoch. That of epoch 0 is in the genesis, unless the network continues another one.
     ///
     /// # Errors
     /// [`ArchiveError`].
     pub fn load(folder: &Folder, epoch: u64) -> Result<Balances, ArchiveError> {
         let (cut, path) = (folder.cut(epoch)?, folder.path(&checkpoint_name(epoch)));
-        if epoch > 0 {
+        if epoch == 0 && folder.genesis().predecessor.is_some() && !path.exists() {
+            let text = "the archive lacks the accounts with which this network was restarted. Copy that file from the archive of a \
+                        founding replica, or begin at a later checkpoint";
+            return Err(ArchiveError::file(&path)(io::Error::new(io::ErrorKind::NotFound, text)));
+        }
+        if epoch > 0 || folder.genesis().predecessor.is_some() {
             let read = File::open(&path).and_then(|mut file| Balances::read(&mut file, cut));
             return read.map_err(ArchiveError::file(&path));
         }
@@ -148,6 +153,15 @@ impl Balances {
     /// [`ArchiveError::File`].
     pub fn save(&self, folder: &Folder) -> Result<(), ArchiveError> {
         folder.add_checkpoint(self.cut.epoch(), &Frame::pack(&self.accounts).to_file(MARK))
+    }
+
+    /// Adds the accounts with which a restarted network begins, as the checkpoint of epoch 0.
+    ///
+    /// # Errors
+    /// [`ArchiveError::File`].
+    pub fn save_start(folder: &Folder, accounts: &[(Address, Account)]) -> Result<(), ArchiveError> {
+        let ascending: BTreeMap<_, _> = accounts.iter().copied().collect();
+        folder.add_checkpoint(0, &Frame::pack(&ascending).to_file(MARK))
     }
 
     /// The cut that they belong to.

@@ -362,6 +362,7 @@ impl Folder {
     fn temporary(&self) -> io::Result<NamedTempFile> {
         // A web server runs as another user, so the files are readable by all, unless the network is closed.
         let mode = if self.genesis.is_closed() { 0o700 } else { 0o755 };
+        durable::check_owner(&self.root)?;
         DirBuilder::new().recursive(true).mode(mode).create(&self.dir)?;
         let create = || {
             tempfile::Builder::new()

@@ -316,7 +316,30 @@ fn read_file(file: &Path, known: &BTreeMap<String, serde_json::Value>) -> Result
         }
     }
     let values = Value::serialize(&table).map_err(|error| syntax(error.to_string()))?;
-    Ok(Layer { origin, values: values.into_dict().unwrap_or_default() })
+    let mut values = values.into_dict().unwrap_or_default();
+    parse_sizes(&mut values, &origin)?;
+    Ok(Layer { origin, values })
+}
+
+/// Whether a setting is a number of bytes. It then takes a size such as `12GiB` too, from every source.
+fn is_size(key: &str) -> bool {
+    key.contains("bytes")
+}
+
+/// Replaces the sizes in a file with their numbers of bytes.
+fn parse_sizes(table: &mut Dict, origin: &str) -> Result<(), ConfigError> {
+    for (key, value) in table {
+        match value {
+            Value::Dict(_, inner) => parse_sizes(inner, origin)?,
+            Value::String(_, text) if is_size(key) => {
+                let (key, shown, origin) = (key.clone(), format!("{text:?}"), origin.to_owned());
+                let refused = |rule: &str| ConfigError::Value { key, value: shown, origin, rule: rule.to_owned() };
+                *value = Value::from(crate::text::size(text).map_err(refused)?);
+            }
+            _ => {}
+        }
+    }
+    Ok(())
 }
 
 /// The layers of the variables that are settings, and the names of those that are ignored.
@@ -351,6 +374,7 @@ fn read_variables(
         };
         let text = text.to_str().ok_or_else(|| refuse("must be UTF-8"))?;
         let value = match example {
+            serde_json::Value::Number(_) if is_size(path) => Value::from(crate::text::size(text).map_err(refuse)?),
             serde_json::Value::Number(_) => {
                 Value::from(text.parse::<u64>().map_err(|_| refuse("must be a whole number, 0 or more"))?)
             }

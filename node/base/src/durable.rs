@@ -34,6 +34,39 @@ pub fn make_dir(path: &Path) -> io::Result<()> {
     }
 }
 
+/// Like [`make_dir`], for a directory that a service uses, such as that of its state or its archive.
+///
+/// # Errors
+/// Also those of [`check_owner`].
+pub fn make_own_dir(path: &Path) -> io::Result<()> {
+    make_dir(path).and_then(|()| check_owner(path))
+}
+
+/// Gives a file that root has written to the owner of its directory, so that the service which runs as that user can use it.
+///
+/// # Errors
+/// An error of the file system.
+pub fn give_to_owner(file: &Path) -> io::Result<()> {
+    let owner = rustix::process::geteuid().is_root().then(|| fs::metadata(parent_of(file))).transpose()?;
+    std::os::unix::fs::lchown(file, owner.map(|dir| dir.uid()), None)
+}
+
+/// Refuses to let root change the directory of another user, who could no longer use the files that root has written.
+///
+/// # Errors
+/// [`ErrorKind::PermissionDenied`], with the command that would work. A directory that does not exist is no error.
+pub fn check_owner(dir: &Path) -> io::Result<()> {
+    match fs::metadata(dir).map(|metadata| metadata.uid()) {
+        Ok(owner) if owner != 0 && rustix::process::geteuid().is_root() => {
+            let text = format!(
+                "it belongs to user {owner}, who could not use the files that root writes. Run this command as that user: `sudo -u '#{owner}' smt-node …`"
+            );
+            Err(io::Error::new(ErrorKind::PermissionDenied, text))
+        }
+        _ => Ok(()),
+    }
+}
+
 /// Writes a new file. After `Ok` it survives a power cut.
 ///
 /// # Errors

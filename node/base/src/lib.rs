@@ -4,6 +4,7 @@ pub mod clock;
 pub mod config;
 pub mod durable;
 pub mod host;
+pub mod latency;
 pub mod logging;
 pub mod output;
 pub mod process;

@@ -1,9 +1,15 @@
 //! The log on standard error: text on a terminal, otherwise one JSON object per line. Its filter can be changed while
 //! the process runs.
+//!
+//! A node must go on even if nobody reads its log. So after [`detach`], a thread of its own writes the lines, and those that do not fit
+//! into its queue are dropped and counted.
 
 use crate::output::{escaped, one_line};
 use std::io::{self, IsTerminal, Write};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Mutex, OnceLock, PoisonError};
+use std::time::{Duration, Instant};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::ParseError;
 use tracing_subscriber::fmt::format::debug_fn;
@@ -40,7 +46,7 @@ pub fn set_up(filter: &str) -> Result<(), ParseError> {
             name if name.starts_with("log.") => Ok(()),
             name => write!(to, " {name}={}", one_line(&format!("{value:?}"))),
         });
-        let logger = logger.fmt_fields(fields).with_writer(io::stderr).with_filter_reloading();
+        let logger = logger.fmt_fields(fields).with_writer(|| Stderr).with_filter_reloading();
         keep(logger.reload_handle(), filter);
         logger.init();
     } else {
@@ -51,12 +57,73 @@ pub fn set_up(filter: &str) -> Result<(), ParseError> {
     Ok(())
 }
 
+/// The most lines that wait for standard error.
+const QUEUE_LINES: usize = 4_096;
+
+/// The longest wait for the queue in [`flush`].
+const FLUSH_MAX: Duration = Duration::from_millis(500);
+
+static QUEUE: OnceLock<SyncSender<Vec<u8>>> = OnceLock::new();
+static QUEUED: AtomicU64 = AtomicU64::new(0);
+static DROPPED: AtomicU64 = AtomicU64::new(0);
+
+/// From now on, neither the log nor [`say`](crate::output::say) waits for standard error.
+///
+/// # Errors
+/// The thread cannot be started.
+pub fn detach() -> io::Result<()> {
+    let (queue, lines) = sync_channel::<Vec<u8>>(QUEUE_LINES);
+    std::thread::Builder::new().name("log".to_owned()).spawn(move || {
+        for line in lines {
+            if io::stderr().write_all(&line).is_err() {
+                DROPPED.fetch_add(1, Ordering::Relaxed);
+            }
+            QUEUED.fetch_sub(1, Ordering::Relaxed);
+        }
+    })?;
+    QUEUE.get_or_init(|| queue);
+    Ok(())
+}
+
+/// Gives the lines in the queue a moment to be written. Call it before the process ends.
+pub fn flush() {
+    let began = Instant::now();
+    while QUEUED.load(Ordering::Relaxed) > 0 && began.elapsed() < FLUSH_MAX {
+        std::thread::sleep(Duration::from_millis(1));
+    }
+}
+
+/// The number of lines that have been dropped since the start.
+pub fn dropped() -> u64 {
+    DROPPED.load(Ordering::Relaxed)
+}
+
+/// Standard error, or the queue for it. Each write has to be a whole line.
+pub(crate) struct Stderr;
+
+impl Write for Stderr {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        let Some(queue) = QUEUE.get() else { return io::stderr().write_all(line).map(|()| line.len()) };
+        QUEUED.fetch_add(1, Ordering::Relaxed);
+        if queue.try_send(line.to_vec()).is_err() {
+            QUEUED.fetch_sub(1, Ordering::Relaxed);
+            DROPPED.fetch_add(1, Ordering::Relaxed);
+        }
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        flush();
+        Ok(())
+    }
+}
+
 /// Standard error, for whole lines of JSON.
 struct Escaped;
 
 impl Write for Escaped {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        io::stderr().write_all(escaped(&String::from_utf8_lossy(line)).as_bytes()).map(|()| line.len())
+        Stderr.write_all(escaped(&String::from_utf8_lossy(line)).as_bytes()).map(|()| line.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {

@@ -179,7 +179,7 @@ pub fn finish(outcome: Result<Report, Failure>, as_json: bool) -> Exit {
 /// Prints a line beside the result. A closed standard error must not stop a payment.
 pub fn say(text: &str) {
     if !IS_QUIET.get() {
-        drop(write_line(&mut io::stderr().lock(), text));
+        drop(write_line(&mut crate::logging::Stderr, text));
     }
 }
 
@@ -265,7 +265,7 @@ fn write_line(to: &mut dyn Write, text: &str) -> io::Result<()> {
     if text.is_empty() {
         return to.flush();
     }
-    writeln!(to, "{}", escaped(text.strip_suffix('\n').unwrap_or(text)))?;
+    to.write_all(format!("{}\n", escaped(text.strip_suffix('\n').unwrap_or(text))).as_bytes())?;
     to.flush()
 }
 

@@ -1,9 +1,10 @@
 //! Shared by all commands that run until they are stopped: threads, file limit, signals, shutdown.
 
+use crate::output::say;
 use anyhow::Context;
 use std::future::Future;
-use std::io::Write as _;
 use std::time::Duration;
+use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// Wanted limit for open files; the system's hard limit may be lower.
 const OPEN_FILES_WANTED: u64 = 65_536;
@@ -72,70 +73,81 @@ pub async fn end(stop: impl Future<Output = ()>, interrupts: &mut Interrupts) {
     // End the process even if something blocks the regular shutdown.
     std::thread::spawn(|| {
         std::thread::sleep(STOP.saturating_add(LAST_RESORT));
-        // Standard error may be closed.
-        drop(writeln!(
-            std::io::stderr(),
-            "the shutdown took too long and was cut short; all confirmed data is on disk"
-        ));
+        say("the shutdown took too long and was cut short; all confirmed data is on disk");
         std::process::abort();
     });
     tokio::select! {
         () = stop => {}
         () = tokio::time::sleep(STOP) => tracing::warn!("the shutdown took too long and was cut short; all confirmed data is on disk"),
         () = interrupts.next() => {
-            drop(writeln!(std::io::stderr(), "aborted"));
+            say("aborted");
             std::process::abort();
         }
     }
 }
 
-/// Ctrl-C, SIGTERM and the end of the terminal. Signals are collected from the start, so none is lost.
+/// The signals that stop a node: Ctrl-C, SIGTERM, and the end of its terminal. They are collected from the start, so none is lost.
+///
+/// Tools that rotate logs send SIGHUP, SIGUSR1 or SIGUSR2. A node has no log file to reopen, so it ignores those.
 pub struct Interrupts {
-    #[cfg(unix)]
-    interrupt: tokio::signal::unix::Signal,
-    #[cfg(unix)]
-    terminate: tokio::signal::unix::Signal,
-    #[cfg(unix)]
-    hangup: Option<tokio::signal::unix::Signal>,
+    interrupt: Signal,
+    terminate: Signal,
+    /// It is `None` if SIGHUP never stops this process.
+    hangup: Option<Signal>,
+    /// Whether SIGHUP stops the process only if its terminal is gone.
+    is_service: bool,
 }
 
 /// Whether the process ignores SIGHUP, as with `nohup`: listening would undo that. Known only on Linux.
-#[cfg(unix)]
 fn ignores_hangup() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
     // SIGHUP is signal 1, the lowest bit.
-    ignored.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).is_none_or(|mask| mask & 1 != 0)
+    ignored.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok()).is_some_and(|mask| mask & 1 != 0)
+}
+
+fn has_terminal() -> bool {
+    std::fs::File::open("/dev/tty").is_ok()
 }
 
 impl Interrupts {
-    /// Starts listening.
-    #[cfg(unix)]
+    /// Starts listening for a node of a real network. SIGHUP stops it only if it has lost its terminal.
+    ///
+    /// # Errors
+    /// The system refuses a handler.
+    pub fn of_service() -> anyhow::Result<Interrupts> {
+        let interrupts = Interrupts::new()?;
+        Ok(Interrupts { is_service: true, hangup: interrupts.hangup.filter(|_| has_terminal()), ..interrupts })
+    }
+
+    /// Starts listening for a program in the foreground, which any SIGHUP stops.
+    ///
+    /// # Errors
+    /// The system refuses a handler.
     pub fn new() -> anyhow::Result<Interrupts> {
-        use tokio::signal::unix::{SignalKind, signal};
         let listen = |kind| signal(kind).context("cannot listen for signals");
+        // A handler stays installed after its stream is dropped, so these signals are then ignored.
+        drop((listen(SignalKind::user_defined1())?, listen(SignalKind::user_defined2())?));
         Ok(Interrupts {
             interrupt: listen(SignalKind::interrupt())?,
             terminate: listen(SignalKind::terminate())?,
             hangup: if ignores_hangup() { None } else { Some(listen(SignalKind::hangup())?) },
+            is_service: false,
         })
     }
 
-    /// Starts listening.
-    #[cfg(not(unix))]
-    pub fn new() -> anyhow::Result<Interrupts> {
-        Ok(Interrupts {})
-    }
-
-    /// Waits for the next signal.
+    /// Waits for the next signal that stops the process.
     pub async fn next(&mut self) {
-        #[cfg(unix)]
-        tokio::select! {
-            _ = self.interrupt.recv() => {}
-            _ = self.terminate.recv() => {}
-            Some(_) = async { self.hangup.as_mut()?.recv().await } => {}
+        loop {
+            tokio::select! {
+                _ = self.interrupt.recv() => return,
+                _ = self.terminate.recv() => return,
+                Some(()) = async { self.hangup.as_mut()?.recv().await } => {
+                    if !self.is_service || !has_terminal() {
+                        return;
+                    }
+                }
+            }
         }
-        #[cfg(not(unix))]
-        drop(tokio::signal::ctrl_c().await);
     }
 }

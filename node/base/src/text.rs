@@ -54,6 +54,18 @@ pub fn unless_secret(text: &str) -> &str {
     if may_be_secret(text) { "<not shown: it may be a secret>" } else { text }
 }
 
+/// Parses a number of bytes, which may end in `KiB`, `MiB`, `GiB` or `TiB`.
+///
+/// # Errors
+/// The rule that the text breaks.
+pub fn size(text: &str) -> Result<u64, &'static str> {
+    let units = [("KiB", 10), ("MiB", 20), ("GiB", 30), ("TiB", 40)];
+    let (digits, shift) =
+        units.iter().find_map(|(unit, shift)| Some((text.strip_suffix(unit)?, *shift))).unwrap_or((text, 0));
+    let bytes = digits.trim_end().parse::<u64>().ok().and_then(|number| number.checked_mul(1 << shift));
+    bytes.ok_or("expected a number of bytes, or a size such as 512MiB or 12GiB")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -9,10 +9,11 @@ use crate::shape::{Shape, check_size};
 use serde::Deserialize;
 use smt_base::durable;
 use smt_base::text::decode;
+use smt_restart::Choices;
 use smt_types::address::AddressError;
 use smt_types::genesis::MAX_SEATS;
 use smt_types::genesis::{NamedPool, VERIFYING_KEY_BYTES, VerifyingKeys};
-use smt_types::{Access, Address, Amount, Currency, NetworkKind, ShardAddress};
+use smt_types::{Access, Address, Amount, Currency, Digest, NetworkKind, ShardAddress};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -54,6 +55,8 @@ pub struct Description {
     pub currency: Option<Currency>,
     /// Its shielded pool.
     pub pool: Option<Box<NamedPool>>,
+    /// If it continues an old network: the genesis hash of that one, and what the operators have decided about its end.
+    pub restart: Option<(Digest, Choices)>,
 }
 
 /// Why a description cannot be used.
@@ -92,13 +95,23 @@ struct File {
     accounts: BTreeMap<String, u64>,
     #[serde(default)]
     limits: Limits,
+    restart: Option<Restart>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Restart {
+    continues: String,
+    #[serde(default)]
+    headers: Vec<String>,
+    adjustments: Option<BTreeMap<String, i64>>,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Faucet {
     account: String,
-    balance: u64,
+    balance: Option<u64>,
 }
 
 #[derive(Clone, Copy, Default, Deserialize)]
@@ -189,6 +202,7 @@ impl File {
             operators: Vec::new(),
             verifying_keys: None,
             pool: None,
+            restart: self.restart.as_ref().map(|restart| restart.check(kind)).transpose()?,
             faucet: self.faucet.as_ref().map(|faucet| address("faucet", &faucet.account, kind)).transpose()?,
             accounts: self.balances(kind)?,
             limits: self.limits.wanted(kind)?,
@@ -199,7 +213,11 @@ impl File {
     }
 
     fn balances(&self, kind: NetworkKind) -> Result<BTreeMap<Address, Amount>, String> {
-        let faucet = self.faucet.iter().map(|Faucet { account, balance }| ("faucet", account, balance));
+        if self.restart.is_none() && self.faucet.as_ref().is_some_and(|faucet| faucet.balance.is_none()) {
+            return Err("faucet: missing field `balance`".to_owned());
+        }
+        let faucet =
+            self.faucet.iter().filter_map(|Faucet { account, balance }| Some(("faucet", account, balance.as_ref()?)));
         let mut balances = BTreeMap::new();
         for (key, text, balance) in self.accounts.iter().map(|(text, amount)| ("accounts", text, amount)).chain(faucet)
         {
@@ -210,7 +228,7 @@ impl File {
                 return Err(format!("{key}: the balance of {text} must be 1 or more"));
             }
         }
-        if balances.is_empty() {
+        if balances.is_empty() && self.restart.is_none() {
             return Err(
                 "no account has money: add a table [accounts] with lines ADDRESS = AMOUNT, or a faucet".to_owned()
             );
@@ -240,6 +258,19 @@ impl File {
         let of =
             |shard| by_shard.remove(&shard).ok_or_else(|| format!("fee_accounts has no key of shard {shard}; {hint}"));
         ShardAddress::all(level).map(of).collect::<Result<_, _>>().map(Some)
+    }
+}
+
+impl Restart {
+    fn check(&self, kind: NetworkKind) -> Result<(Digest, Choices), String> {
+        let digest =
+            |key: &str, text: &str| Digest::from_hex(text).ok_or(format!("restart.{key}: expected 64 hex digits"));
+        let headers = self.headers.iter().map(|text| digest("headers", text)).collect::<Result<_, _>>()?;
+        // Only keys can bear a loss. An object's program keeps books of its own, which have to stay true.
+        let adjustment =
+            |(text, amount): (&String, &i64)| Ok::<_, String>((address("restart.adjustments", text, kind)?, *amount));
+        let adjustments = self.adjustments.as_ref().map(|all| all.iter().map(adjustment).collect()).transpose()?;
+        Ok((digest("continues", &self.continues)?, Choices { headers, adjustments, is_copy: false }))
     }
 }
 

@@ -7,6 +7,8 @@ use crate::address_book::{AddressBook, Holder, Place};
 use crate::description::Description;
 use crate::operator::{Offer, Operator};
 use crate::{NetworkError, network_of, seating};
+use smt_ledger::Contents;
+use smt_restart::{LastCut, RestartError};
 use smt_types::hash::{self, Domain};
 use smt_types::{Amount, Bounded, Genesis, NetworkId, NetworkKind, Purpose, Rules, ShardAddress};
 use std::collections::BTreeMap;
@@ -20,6 +22,8 @@ pub struct Founded {
     pub genesis: Genesis,
     /// Its address book, with the genesis hash and the operator of each seat.
     pub book: AddressBook,
+    /// The start state of each shard, if it continues an old network.
+    pub starts: Vec<Contents>,
 }
 
 /// Why a description makes no network.
@@ -54,6 +58,9 @@ pub enum FoundingError {
     /// The genesis is invalid.
     #[error(transparent)]
     Genesis(#[from] NetworkError),
+    /// The network cannot continue the old one.
+    #[error(transparent)]
+    Restart(#[from] RestartError),
 }
 
 /// Builds the network of a description.
@@ -61,6 +68,14 @@ pub enum FoundingError {
 /// # Errors
 /// [`FoundingError`].
 pub fn found(description: &Description) -> Result<Founded, FoundingError> {
+    found_after(description, None)
+}
+
+/// The same for a network that continues an old one after its last cut, if one is given.
+///
+/// # Errors
+/// [`FoundingError`].
+pub fn found_after(description: &Description, old: Option<&LastCut>) -> Result<Founded, FoundingError> {
     let Description { level, replicas, operators, .. } = description;
     check_distinct(operators)?;
     let offered: Vec<usize> = operators.iter().map(|(operator, _)| operator.offers().len()).collect();
@@ -82,16 +97,21 @@ pub fn found(description: &Description) -> Result<Founded, FoundingError> {
     }
     let committees = Bounded::truncated(committees.into_values().map(Bounded::truncated).collect());
     let accounts = Bounded::truncated(description.accounts.clone().into_iter().collect());
-    let mut genesis = with_terms(Genesis::development(NetworkId(0), *level, committees, accounts), description);
+    let bare = Genesis::development(NetworkId(0), *level, committees, accounts);
+    // A sum that does not fit is refused later.
+    let supply = old.map_or(&bare, LastCut::old_genesis).supply().unwrap_or(Amount(u64::MAX));
+    let genesis = with_terms(bare, description, supply);
+    let (mut genesis, starts) = match old {
+        Some(old) => old.continue_in(genesis)?,
+        None => (genesis, Vec::new()),
+    };
     genesis.network = number(description, &genesis);
     let (_, genesis_hash) = network_of(&genesis)?;
-    Ok(Founded { genesis, book: AddressBook { genesis_hash, development: false, places, holders } })
+    Ok(Founded { genesis, book: AddressBook { genesis_hash, development: false, places, holders }, starts })
 }
 
 /// Adds all that the description says beside committees and balances.
-fn with_terms(genesis: Genesis, description: &Description) -> Genesis {
-    // A sum that does not fit is refused later.
-    let supply = genesis.supply().unwrap_or(Amount(u64::MAX));
+fn with_terms(genesis: Genesis, description: &Description, supply: Amount) -> Genesis {
     let genesis = genesis.with_limits(description.limits.limits(supply, false));
     Genesis {
         purpose: match (description.kind, description.verifying_keys.clone()) {
@@ -116,7 +136,10 @@ fn number(description: &Description, unnumbered: &Genesis) -> NetworkId {
     let operators: Vec<_> = description.operators.iter().map(|(operator, _)| operator.digest()).collect();
     let all = ("network number", description.name.to_string(), operators, unnumbered.file_digest());
     let [a, b, c, d, ..] = hash::hash_of(Domain::GenesisFile, &all).0;
-    description.kind.number_from(u32::from_le_bytes([a, b, c, d]))
+    let mut numbers =
+        (0..=u32::MAX).map(|step| description.kind.number_from(u32::from_le_bytes([a, b, c, d]).wrapping_add(step)));
+    let is_new = |number: &NetworkId| unnumbered.ancestors().iter().all(|ancestor| ancestor.network != *number);
+    numbers.find(is_new).expect("a network has fewer ancestors than its kind has numbers")
 }
 
 /// Checks that no key, peer id, port or name occurs twice, in any shard or among spare replicas.

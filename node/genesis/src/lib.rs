@@ -6,6 +6,7 @@
 //! | [`description`] | the coordinator's description of a network |
 //! | [`seating`] | spreads the operators' replicas over the shards |
 //! | [`founding`] | builds the genesis and the address book from these public files |
+//! | [`restart`] | the files by which a genesis continues an old network |
 //! | [`plan`] | derives a development network and all its secrets from a seed |
 //! | [`limits`] | chooses limits and prices, and explains them |
 //! | [`accounts`] | funded accounts for load tests |
@@ -29,6 +30,7 @@ pub mod network;
 pub mod network_key;
 pub mod operator;
 pub mod plan;
+pub mod restart;
 pub mod seating;
 pub mod shape;
 

@@ -161,6 +161,7 @@ impl Plan {
             access: self.access,
             currency: self.currency,
             pool: None,
+            predecessor: None,
             fee_accounts: Bounded::truncated(fee_seeds.values().map(|seed| address_of(seed)).collect()),
         };
         let (_, genesis_hash) = network_of(&genesis)?;

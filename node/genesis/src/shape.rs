@@ -238,6 +238,7 @@ impl Shape {
             access: Access::closed_if(self.closed),
             currency: self.currency.map(|text| text.0),
             pool: None,
+            predecessor: None,
             fee_accounts: Bounded::truncated(priced.map(|account| account.key.public().address()).collect()),
         }
     }

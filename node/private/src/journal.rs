@@ -12,7 +12,7 @@
 //! makes its own payment. Public payments share the lock. They lack the private secret, so the names of files follow from the public one.
 
 use crate::files;
-use crate::node::{pool_dir, retry};
+use crate::node::{journals_dir, retry};
 use borsh::{BorshDeserialize, BorshSerialize};
 use chacha20poly1305::aead::Aead as _;
 use chacha20poly1305::{KeyInit as _, XChaCha20Poly1305, XNonce};
@@ -101,7 +101,7 @@ impl Payment {
 /// # Errors
 /// `idempotency_mismatch` if a private payment has the key, or `busy` if one is still being made after the timeout.
 pub fn reserve_key(network: &Network, seed: &Seed, idempotency_key: &str, timeout: Duration) -> Result<File, Failure> {
-    let dir = dir_of(&pool_dir(network), &address_of(seed));
+    let dir = dir_of(&journals_dir(network), &address_of(seed));
     let lock = retry(timeout, || files::try_lock_shared(&dir))?;
     check_unused(&key_file(&dir, seed, idempotency_key)).map(|()| lock)
 }
@@ -109,7 +109,7 @@ pub fn reserve_key(network: &Network, seed: &Seed, idempotency_key: &str, timeou
 /// Whether an account has private payments whose outcome no command has shown. It takes no secret to know that.
 #[must_use]
 pub fn has_open_payments(network: &Network, owner: &Address) -> bool {
-    dir_of(&pool_dir(network), owner).join(OPEN).exists()
+    dir_of(&journals_dir(network), owner).join(OPEN).exists()
 }
 
 fn dir_of(parent: &Path, owner: &Address) -> PathBuf {

@@ -151,8 +151,19 @@ impl Node {
     }
 }
 
-pub(crate) fn pool_dir(network: &Network) -> PathBuf {
+fn pool_dir(network: &Network) -> PathBuf {
     network.dir().join("pool")
+}
+
+/// The directory of the private journals. A transfer stays valid across a restart of the network, so they stay with the network that has
+/// founded the pool. The copy of the log does not, because a restart can lose its last entries.
+pub(crate) fn journals_dir(network: &Network) -> PathBuf {
+    let founder = network.genesis().pool_origin(network.hash()).network.network;
+    if founder == network.id() {
+        pool_dir(network)
+    } else {
+        network.dir().with_file_name(founder.to_string()).join("pool")
+    }
 }
 
 /// Repeats an attempt while it is unfinished, until the timeout.

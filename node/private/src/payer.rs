@@ -63,7 +63,7 @@ impl<'a> Payer<'a> {
     /// # Errors
     /// `busy`, or the node does not show the log.
     pub fn new(node: &'a Node, named: &'a NetworkPool, seeds: &Seeds) -> Result<Payer<'a>, Failure> {
-        let journal = node.retry(|| Journal::try_lock(&node.dir(), seeds))?;
+        let journal = node.retry(|| Journal::try_lock(&crate::node::journals_dir(node.network()), seeds))?;
         let (pool, reader) = open_for_payment(node, named)?;
         report::announce_fees(&pool);
         let (key, owner) = (SpendingKey::from_seed(seeds.private.as_bytes()), smt_wallet::address_of(&seeds.public));

@@ -41,7 +41,8 @@ impl NetworkPool {
             let text = "this network's pool runs another program than this wallet knows; use the release that has founded the network";
             return Err(Failure::text(Exit::Failed, "other_program", text));
         }
-        let (terms, shard) = (smt_pool::terms(genesis, &node.network.hash()), Address::default().shard(genesis.level));
+        let terms = smt_pool::terms(genesis, &node.network.hash());
+        let shard = Address::default().shard(genesis.pool_origin(node.network.hash()).level);
         let pool = NetworkPool { address: founded_address(shard, &program, &terms.to_arguments(), GUESTS_RATE), terms };
         pool.verifying_key()?.check_strength(genesis.kind()).map_err(bad_key)?;
         Ok(pool)
@@ -73,8 +74,10 @@ impl NetworkPool {
         if let Some(prices) = node.network.genesis().limits.prices {
             let in_use: u32 = node.retry(|| node.shard_row(UNITS_KEY))?;
             let ahead = in_use.saturating_add(UNITS_AHEAD).min(prices.units_max.saturating_sub(1));
-            let factor = price_of(&prices, ahead, 1).and_then(|price| price.0.checked_div(prices.unit_price.0));
-            doublings = factor.and_then(u64::checked_ilog2).and_then(|count| count.try_into().ok()).unwrap_or(0);
+            // A restart can change the network's prices, but the pool keeps its terms.
+            let factor = price_of(&prices, ahead, 1).map(|price| price.0.div_ceil(self.terms.unit_price.max(1)));
+            let power = factor.and_then(u64::checked_next_power_of_two).and_then(u64::checked_ilog2);
+            doublings = power.and_then(|count| count.try_into().ok()).unwrap_or(0);
         }
         Ok(Pool { address: self.address, terms: self.terms.clone(), fee: node.network.fee(), doublings })
     }

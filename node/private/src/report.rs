@@ -1,7 +1,7 @@
 //! What the commands print.
 
 use crate::journal::{Journal, Payment, Pending, Request};
-use crate::node::{Node, pool_dir};
+use crate::node::{Node, journals_dir};
 use crate::pool::NetworkPool;
 use crate::reader::Reader;
 use serde_json::{Value, json};
@@ -53,7 +53,8 @@ pub fn balance(node: &Node, pool: &NetworkPool, key: &ViewingKey, owner: Option<
     let reader = Reader::open(node, pool)?;
     let (account, pool, time_us) = (reader.log.scan(key), node.network.show(&pool.address), reader.state.time_us);
     let (balance, notes) = (account.balance(), account.notes.len());
-    let mut open = owner.map_or(Ok(Vec::new()), |seeds| Journal::unlocked(&node.dir(), seeds).open_payments())?;
+    let mut open = owner
+        .map_or(Ok(Vec::new()), |seeds| Journal::unlocked(&journals_dir(node.network()), seeds).open_payments())?;
     let can_run = |pending: &Pending| pending.transfer().is_ok_and(|transfer| reader.status(&transfer) == Status::Open);
     open.retain(|payment| payment.pending.as_ref().is_some_and(can_run));
     let (open_lines, open): (Vec<_>, Vec<_>) = open.iter().map(open_payment).unzip();
@@ -76,7 +77,7 @@ pub fn balance(node: &Node, pool: &NetworkPool, key: &ViewingKey, owner: Option<
 /// # Errors
 /// The journal is damaged.
 pub fn open_payments(network: &Network, seeds: &Seeds) -> Result<Vec<(String, Value)>, Failure> {
-    Ok(Journal::unlocked(&pool_dir(network), seeds).open_payments()?.iter().map(open_payment).collect())
+    Ok(Journal::unlocked(&journals_dir(network), seeds).open_payments()?.iter().map(open_payment).collect())
 }
 
 fn open_payment(payment: &Payment) -> (String, Value) {

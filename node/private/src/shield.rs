@@ -34,7 +34,7 @@ pub struct Deposit {
 /// `deposit_too_small`, the pool's refusal, and those of a public payment; or no signed state shows the pool.
 pub fn shield(node: &Node, named: &NetworkPool, seeds: &Seeds, deposit: &Deposit) -> Result<Report, Failure> {
     // Otherwise two commands could choose two memos for one idempotency key, or one memo for two deposits.
-    let lock = node.retry(|| Journal::try_lock(&node.dir(), seeds))?;
+    let lock = node.retry(|| Journal::try_lock(&crate::node::journals_dir(node.network()), seeds))?;
     // Only for a new deposit, or an unreadable private journal would make an open one look failed.
     let public = node.network.journal(smt_wallet::address_of(&seeds.public));
     if let Some(key) = &deposit.idempotency_key

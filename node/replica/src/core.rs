@@ -88,6 +88,8 @@ pub(crate) struct Core {
     pub(crate) config: Config,
     pub(crate) secrets: ReplicaSecrets,
     pub(crate) adoption: Option<Box<Adoption>>,
+    /// Whether the ledger is an empty stand-in for the start state of a restarted network. Nothing may be executed on it.
+    pub(crate) lacks_state: bool,
     /// For a follower: where its queries go. It sends nothing else.
     pub(crate) queries: Option<mpsc::Sender<(NodeId, message::Ask)>>,
 }
@@ -300,7 +302,7 @@ impl Core {
                 _ => None,
             };
             let epoch = replica.decided().0;
-            (self.replica, self.state_server) = (replica, StateServer::default());
+            (self.replica, self.state_server, self.lacks_state) = (replica, StateServer::default(), false);
             // Clients with pending payments and operations are told to retry.
             (self.replies, self.waiting) = (Replies::default(), Waiting::default());
             self.with_status(|status| (status.epoch, status.voting, status.not_voting) = (epoch, false, not_voting));
@@ -312,6 +314,12 @@ impl Core {
     }
 
     fn take_input(&mut self, input: Input, effects: &mut Effects) {
+        if let Input::Message(_, message) = &input
+            && self.lacks_state
+            && !matches!(**message, Message::HandOver(_) | Message::Header(_) | Message::Time(_))
+        {
+            return;
+        }
         let mut step = Effects::default();
         let now = self.clock.now();
         let received = match &input {
@@ -381,6 +389,12 @@ impl Core {
             self.with_status(|status| status.has_new_role = true);
         }
         self.note_clock();
+        self.with_status(|status| {
+            status.sequencer = self.replica.log_head().sequencer.0;
+            if *status.signed_us != *self.replica.signed_at() {
+                status.signed_us = Arc::new(self.replica.signed_at().clone());
+            }
+        });
         self.room.set(self.replica.room());
         self.gauges.beat(self.clock.now(), self.replica.behind(), self.replica.cut_time_us());
         self.gauges.serves(self.state_server.held_bytes(), self.state_server.needed_from());

@@ -32,6 +32,9 @@ pub(crate) const FILE: &str = "snapshot.part";
 /// Interval between checks whether the replica is too far behind.
 const LOOK: Duration = Duration::from_secs(10);
 
+/// The pause between two searches of a node that has no state at all, after a restart of its network.
+const EMPTY_LOOK: Duration = Duration::from_millis(200);
+
 /// Longest interval after fetched states did not fit on the disk.
 const LOOK_MAX: Duration = Duration::from_secs(600);
 
@@ -58,6 +61,8 @@ pub(crate) struct Fetch {
     pub(crate) peer_book: Arc<PeerBook>,
     pub(crate) dir: PathBuf,
     pub(crate) network: Arc<Network>,
+    /// Whether the node has started without the start state of its shard, so that it needs a state however young the network is.
+    pub(crate) lacks_state: bool,
 }
 
 impl Fetch {
@@ -70,9 +75,10 @@ impl Fetch {
         self.clear_spare_side().await;
         loop {
             let need = watch.look(self.handle.status().epoch, &self.handle.pulse());
-            match self.fetch(&search, need).await {
+            let is_empty = self.lacks_state && self.handle.status().epoch == 0;
+            match self.fetch(&search, if is_empty { Need::Yes } else { need }).await {
                 Ok(Some(cut)) => (pause, watch) = (LOOK, Watch::after(cut, &self.handle.pulse())),
-                Ok(None) => pause = LOOK,
+                Ok(None) => pause = if is_empty { EMPTY_LOOK } else { LOOK },
                 Err(FetchError::Stopped) => return,
                 // The replica cannot use a state now, and the fetched one may be what fills the disk. The next one may not fit either.
                 Err(FetchError::Paused) => {

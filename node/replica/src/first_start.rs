@@ -17,7 +17,8 @@ pub const FILE: &str = "first-start";
 /// An error of the file system.
 pub fn permit(dir: &Path) -> io::Result<()> {
     durable::make_dir(dir)?;
-    durable::replace(&dir.join(FILE), b"The next start in this directory is a first start, and deletes this file.\n")
+    durable::replace(&dir.join(FILE), b"The next start in this directory is a first start, and deletes this file.\n")?;
+    durable::give_to_owner(&dir.join(FILE))
 }
 
 /// Whether the next start in `dir` is a first start.

@@ -20,8 +20,10 @@ use smt_ledger::ShardLedger;
 use smt_ledger::objects::LiveObjects;
 use smt_store::Store;
 use smt_store::disk::Disk;
+use smt_types::ReplicaIndex;
 use smt_types::SignedOperation;
 use smt_types::message::NodeId;
+use std::collections::BTreeMap;
 use std::sync::mpsc::{SyncSender, TrySendError};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -39,12 +41,18 @@ pub struct Status {
     pub clock: ClockStatus,
     /// Its committee's round trip.
     pub round_trip: RoundTrip,
+    /// When each seat of its committee has last signed, in microseconds since 1970. A follower sees no signatures of single seats.
+    pub signed_us: Arc<BTreeMap<ReplicaIndex, u64>>,
+    /// The seat that puts operations in order.
+    pub sequencer: u8,
     /// Why it has stopped voting for good.
     pub not_voting: Option<String>,
     /// Why the shard's cuts have stopped.
     pub forked: Option<String>,
     /// Why the thread has ended.
     pub stopped: Option<String>,
+    /// The free disk space below which it pauses, in bytes.
+    pub disk_reserve_bytes: u64,
     /// Why it is paused: too little disk space.
     pub paused: Option<String>,
     /// A violation of a network invariant: a forked shard.

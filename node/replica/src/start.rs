@@ -23,12 +23,14 @@ use crate::programs::Programs;
 use crate::signature_cache::SignatureCache;
 use crate::stream::Stream;
 use crate::sync::StateServer;
+use smt_archive::balances::Balances;
 use smt_archive::{ArchiveError, Folder, Trust};
 use smt_base::clock::Clock;
 use smt_consensus::replica::Voting;
 use smt_consensus::verify::Gate;
 use smt_consensus::{Config, Network, Params, Replica, Roster, stored};
 use smt_genesis::keys::ReplicaSecrets;
+use smt_genesis::restart;
 use smt_gossip::{Multiaddr, NetworkTag, PeerId, SpawnError, SwarmConfig, keypair_from_seed};
 use smt_hierarchy::{self as folding, Hierarchy};
 use smt_ledger::ShardLedger;
@@ -90,6 +92,11 @@ pub enum StartError {
         #[source]
         source: smt_ledger::LedgerError,
     },
+    /// The start state of a network that continues another one cannot be used.
+    #[error(
+        "cannot load the shard's start state. Copy the directory `start` of `smt-node genesis build` next to the genesis file"
+    )]
+    Start(#[from] restart::FileError),
     /// The archive cannot be read or written.
     #[error("cannot open the archive")]
     Archive(#[from] ArchiveError),
@@ -132,6 +139,8 @@ pub struct StartReplica {
     pub admitted: Vec<PeerId>,
     /// The directory of its store.
     pub dir: PathBuf,
+    /// The directory of the genesis file. If the network continues another one, its start states lie there too.
+    pub genesis_dir: PathBuf,
     /// Whether its keys have never signed anything, see [`first_start`](crate::first_start).
     pub is_first_start: bool,
     /// Its network.
@@ -236,7 +245,10 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     let ledger = match opened {
         Ok(ledger) => ledger,
         Err(smt_ledger::LedgerError::Empty) => {
-            let (ledger, _) = ShardLedger::genesis(&from.genesis, node.shard).map_err(ledger_error)?;
+            let ledger = match start_state(&from)? {
+                Some(ledger) => ledger,
+                None => ShardLedger::genesis(&from.genesis, node.shard).map_err(ledger_error)?.0,
+            };
             store.commit_in_parts(&mut ledger.bulk(), &|| true).map_err(store_error)?;
             disk.push(ledger.replacing());
             disk.commit(Durability::Synced).map_err(store_error)?;
@@ -244,7 +256,7 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
         }
         Err(source) => return Err(ledger_error(source)),
     };
-    let checked = check_root(&from, &ledger, &disk);
+    let checked = if lacks_state(&from.genesis, &ledger) { Ok(()) } else { check_root(&from, &ledger, &disk) };
     readable(&disk)?;
     checked?;
     if !node.is_follower() {
@@ -265,10 +277,36 @@ pub fn open(mut from: StartReplica, context: &StoreContext) -> Result<Opened, St
     Ok(Opened { from, store, replica, past })
 }
 
+/// The state in which the shard starts, if the network continues another one. Only the seats of the genesis need that file. Any other node
+/// starts without it, and fetches a state from its peers.
+fn start_state(from: &StartReplica) -> Result<Option<ShardLedger>, StartError> {
+    let StartReplica { node, genesis, .. } = from;
+    let path = from.genesis_dir.join(restart::start_path(node.shard));
+    let is_founder =
+        from.network.committee(node.shard).is_some_and(|first| first.seats(node.replica, &from.secrets.key()));
+    let is_wanted = genesis.predecessor.is_some() && (is_founder || path.exists());
+    Ok(is_wanted.then(|| restart::read_start(&path, genesis, node.shard)).transpose()?)
+}
+
+/// Whether a ledger only stands in for a start state that this node does not have.
+fn lacks_state(genesis: &Genesis, ledger: &ShardLedger) -> bool {
+    smt_consensus::Ledger::epoch(ledger) == Epoch(0)
+        && genesis.predecessor.is_some()
+        && ledger.start_state().position == 0
+}
+
 fn open_past(from: &StartReplica, store: Arc<Store>) -> Result<Past, StartError> {
     let trust = Arc::new(Trust::new(&from.network, from.node.shard).ok_or(StartError::NoSuchReplica(from.node))?);
     let Some(ArchiveSettings { dir, is_prompt, .. }) = &from.archive else { return Ok(Past::new(store, trust, None)) };
     let folder = Folder::open(dir, from.genesis.clone(), trust.clone())?;
+    let listing = folder.listing();
+    if listing.start <= 1 && listing.checkpoints.is_empty() {
+        // Without the file, the archive proves balances only from its first checkpoint on.
+        if let Ok(Some(start)) = start_state(from) {
+            Balances::save_start(&folder, &start.accounts_at(Epoch(0)).map(|kept| kept.accounts).unwrap_or_default())?;
+        }
+    }
+    drop(listing);
     if *is_prompt {
         // An operator should learn at once that the directory cannot be written.
         folder.publish()?;
@@ -309,6 +347,7 @@ pub async fn start(
 ) -> Result<Started, StartError> {
     let Opened { from, store, replica, past } = opened;
     let (node, committee) = (replica.me(), replica.committee().clone());
+    let lacks_state = lacks_state(&from.genesis, replica.ledger());
     let keypair =
         keypair_from_seed(&mut from.secrets.identity_seed()).map_err(|source| StartError::Swarm { node, source })?;
     let guests = if from.genesis.is_closed() { Guests::Only(from.admitted.clone()) } else { Guests::Anyone };
@@ -356,7 +395,8 @@ pub async fn start(
         _ => None,
     };
     let syncing = Some("asking how far the shard is".to_owned());
-    let status = Status { epoch: replica.decided().0, not_voting, syncing, ..Status::default() };
+    let disk_reserve_bytes = u64::from(from.disk_reserve_mib) << 20;
+    let status = Status { epoch: replica.decided().0, not_voting, syncing, disk_reserve_bytes, ..Status::default() };
     let status = Arc::new(Mutex::new(status));
     let gauges = Arc::new(Gauges::start());
     gauges.beat(from.clock.now(), replica.behind(), replica.cut_time_us());
@@ -431,6 +471,7 @@ pub async fn start(
         config: Config { node: from.node, network: from.network.clone(), params: from.params.clone() },
         secrets: from.secrets.clone(),
         adoption: None,
+        lacks_state,
         queries: is_follower.then_some(queries),
     };
     let thread = std::thread::Builder::new()
@@ -462,7 +503,8 @@ pub async fn start(
         let (handle, peer_book) = (handle.clone(), from.peer_book.clone());
         tasks.push(tokio::spawn(Folding { handle, peer_book, hierarchy, clock, inbox: to_fold }.run()));
     }
-    let fetch = Fetch { handle: handle.clone(), peer_book: from.peer_book, dir: from.dir, network: from.network };
+    let fetch =
+        Fetch { handle: handle.clone(), peer_book: from.peer_book, dir: from.dir, network: from.network, lacks_state };
     tasks.push(tokio::spawn(fetch.run()));
     Ok(Started { handle, thread, tasks })
 }

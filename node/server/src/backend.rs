@@ -51,6 +51,7 @@ impl Backend for Services {
         let (received, refused) = self.router.gateway.tally.read();
         metrics::text(Sample {
             traffic,
+            faucet: self.router.faucet.funds().await,
             received,
             refused: refused.into_iter().map(|(kind, count)| (kind.word(), count)).collect(),
             getter_runs: self.router.objects.cache.runs(),

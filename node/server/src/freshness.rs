@@ -26,10 +26,15 @@ pub(crate) enum Behind {
     NoCuts { seconds: u64 },
 }
 
+/// The highest age of a recent cut, in microseconds.
+pub(crate) fn age_max_us(epoch_us: u64) -> u64 {
+    epoch_us.saturating_mul(CUT_AGE_EPOCHS).max(CUT_AGE_SECONDS.saturating_mul(1_000_000))
+}
+
 impl Behind {
     /// `now_us`: the time by the peers' clocks, as far as it is known.
     pub(crate) fn judge(pulse: &Pulse, now_us: u64, epoch_us: u64) -> Option<Behind> {
-        let age_max_us = epoch_us.saturating_mul(CUT_AGE_EPOCHS).max(CUT_AGE_SECONDS.saturating_mul(1_000_000));
+        let age_max_us = age_max_us(epoch_us);
         let stamp_age_us = now_us.saturating_sub(pulse.cut_us);
         let age_us = stamp_age_us.max(pulse.behind.saturating_mul(epoch_us));
         if pulse.idle_us() > age_max_us {

@@ -12,6 +12,7 @@ use crate::http::server::{Listener, Server};
 use crate::node::Node;
 use crate::peers::Peers;
 use crate::router::Router;
+use crate::status::changes;
 use crate::subscriptions::Subscriptions;
 use crate::tasks::{disk, prune};
 use futures::future::BoxFuture;
@@ -117,6 +118,7 @@ impl Member {
             tokio::spawn(router.faucet.clone().resubmit()),
             tokio::spawn(subscriptions.clone().announce_behind()),
             tokio::spawn(disk::run(router.status.disk.clone(), handle.store().dir().to_owned())),
+            tokio::spawn(changes::log(router.status.clone())),
             tokio::spawn(prune::run(handle.clone(), retention)),
         ]);
         let services = Arc::new(Services { router: router.clone(), subscriptions, peers });

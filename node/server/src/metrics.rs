@@ -4,6 +4,7 @@
 //! for this alone. Some values need one query to the core's thread. If it does not answer within a second, they are
 //! left out.
 
+use crate::status::signing::Signing;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder};
 use prometheus_client::metrics::MetricType;
@@ -13,6 +14,7 @@ use smt_api::backend::Health;
 use smt_api::schema::Readiness;
 use smt_api::stage::STAGES_FOLLOWED;
 use smt_api::traffic::TrafficSample;
+use smt_base::latency::{BOUNDS_S, Latencies};
 use smt_base::resources::Process;
 use smt_gossip::Stats;
 use smt_hierarchy::Summary;
@@ -88,6 +90,12 @@ pub struct Sample {
     pub time_ahead_s: f64,
     /// Number of reachable replicas of the own committee, including this one, and the quorum.
     pub committee: (usize, usize),
+    /// When each seat of the own committee has last signed.
+    pub seats: Vec<Signing>,
+    /// The times to `final` of the payments that were submitted here.
+    pub payment_latencies: Latencies,
+    /// The balance of this node's faucet, and what the faucet may pay in a day.
+    pub faucet: Option<(u64, u64)>,
     /// Payments received here.
     pub received: u64,
     /// Refused payments by kind of error.
@@ -141,6 +149,8 @@ pub enum Kind {
     Counter,
     /// Increases and decreases.
     Gauge,
+    /// Counts durations in buckets.
+    Histogram,
 }
 
 /// A metric's values with their labels.
@@ -156,7 +166,13 @@ pub struct Metric {
     pub label: Option<&'static str>,
     /// What it shows.
     pub help: &'static str,
-    read: fn(&Sample) -> Values,
+    read: Read,
+}
+
+/// How a metric is read from a sample.
+enum Read {
+    Values(fn(&Sample) -> Values),
+    Latencies(fn(&Sample) -> Latencies),
 }
 
 /// Exact below 2^53, which no count reaches.
@@ -189,6 +205,12 @@ fn counts(counts: &[(&'static str, u64)]) -> Values {
     by(counts.iter().map(|(label, count)| (*label, float(*count))))
 }
 
+/// A seat that has not signed since this node's start has been silent at least since then.
+fn silences(sample: &Sample) -> Values {
+    let seconds = |seat: &Signing| float(seat.silent_us.unwrap_or(sample.pulse.uptime_us)) / 1e6;
+    sample.seats.iter().map(|seat| (seat.seat.to_string(), seconds(seat))).collect()
+}
+
 fn readiness(sample: &Sample) -> Values {
     let now = sample.health.as_ref().map(|health| health.readiness);
     by(Readiness::ALL.iter().map(|state| (state.word(), flag(now == Some(*state)))))
@@ -218,6 +240,8 @@ fn supply(sample: &Sample) -> Values {
 }
 
 macro_rules! metrics {
+    (@read Histogram $read:expr) => { Read::Latencies($read) };
+    (@read $kind:ident $read:expr) => { Read::Values($read) };
     (@label) => { None };
     (@label $label:literal) => { Some($label) };
     ($($kind:ident $name:literal $(by $label:literal)?: $help:literal, $read:expr;)*) => {
@@ -227,12 +251,13 @@ macro_rules! metrics {
             kind: Kind::$kind,
             label: metrics!(@label $($label)?),
             help: $help,
-            read: $read,
+            read: metrics!(@read $kind $read),
         },)*];
     };
 }
 
 metrics! {
+    Gauge "smt_build_info" by "version": "Always 1; the label is the release of `smt-node`", |_| by([(env!("CARGO_PKG_VERSION"), 1.0)]);
     Gauge "smt_readiness" by "state": "1 for the state that `/readyz` shows, 0 for all others", readiness;
     Gauge "smt_voting": "1 if this replica votes", |s| one(flag(s.status.voting && s.status.clock.is_confirmed));
     Gauge "smt_epoch": "Newest epoch that this replica has decided", |s| count(s.status.epoch);
@@ -244,7 +269,10 @@ metrics! {
         |s| one(s.cut_age_s);
     Gauge "smt_committee_reachable": "Connected replicas of the own committee, including this one",
         |s| count(s.committee.0);
-    Gauge "smt_committee_quorum": "Number of them that is needed", |s| count(s.committee.1);
+    Gauge "smt_committee_signing": "Seats of the own committee that have signed within 10 s, or five epochs if those are longer; absent at a follower", |s| known((!s.seats.is_empty()).then(|| float(s.seats.iter().filter(|seat| seat.signs).count())));
+    Gauge "smt_seat_signs" by "replica": "1 for each of these seats, and 0 for the others", |s| s.seats.iter().map(|seat| (seat.seat.to_string(), flag(seat.signs))).collect();
+    Gauge "smt_seat_silent_seconds" by "replica": "Time since a seat of the own committee has last signed, or since this node's start", silences;
+    Gauge "smt_committee_quorum": "Number of seats that is needed", |s| count(s.committee.1);
     Gauge "smt_committee_round_trip_seconds": "Time in which the own committee answers, without as many of the slowest replicas as may lie; at most 0.5. Above 0.04, timeouts grow with it",
         |s| one(float(s.status.round_trip.as_us()) / 1e6);
     Gauge "smt_committee_since": "First epoch of the own committee; it changes when a seat gets new keys",
@@ -263,6 +291,9 @@ metrics! {
     Counter "smt_payments_received_total": "Payments of the own shard received at this replica", |s| count(s.received);
     Counter "smt_payments_refused_total" by "kind": "Refused payments, by kind of error", |s| counts(&s.refused);
     Counter "smt_payments_total" by "stage": "Payments that have reached a stage at this replica", stages;
+    Histogram "smt_payment_final_seconds": "Time from the arrival of a client's payment at this replica until it is final", |s| s.payment_latencies;
+    Gauge "smt_faucet_balance_units": "Base units that this node's faucet has left; absent without a faucet key", |s| known(s.faucet.map(|(balance, _)| float(balance)));
+    Gauge "smt_faucet_daily_units": "The most that this faucet pays in a day", |s| known(s.faucet.map(|(_, daily)| float(daily)));
     Gauge "smt_payments_waiting": "Payments received, but not answered by the core yet", |s| count(s.waiting.0);
     Gauge "smt_payments_unchecked": "Waiting payments whose signatures are not verified yet", |s| count(s.waiting.1);
     Gauge "smt_queue_payments": "Payments waiting for the next batches", |s| of_core(s, |core| float(core.queued));
@@ -294,6 +325,7 @@ metrics! {
         |s| of_core(s, |core| core.answer_s);
     Counter "smt_store_commits_total" by "durability": "Writes to the store, `synced` and `buffered`",
         |s| by([("synced", float(s.store.synced_commits)), ("buffered", float(s.store.buffered_commits))]);
+    Histogram "smt_store_sync_seconds": "Time of a synced write to the store. Every vote waits for one", |s| s.store.syncs;
     Counter "smt_store_written_bytes_total": "Bytes written to the store's log", |s| count(s.store.bytes_written);
     Gauge "smt_store_bytes": "Size of the store's tables", |s| known(s.store_bytes.map(float));
     Gauge "smt_store_cache_bytes" by "of": "Memory of the store's cache and write buffers, `used` and `most` (the limit)",
@@ -304,6 +336,7 @@ metrics! {
     Gauge "smt_archive_missing_epochs": "Epochs that neither the archive nor the store has. The node is trying to fetch them",
         |s| known(s.archive.map(|(_, missing)| float(missing)));
     Gauge "smt_disk_free_bytes": "Free disk space for the state directory", |s| known(s.disk_free_bytes.map(float));
+    Gauge "smt_disk_reserve_bytes": "Free disk space below which the node pauses", |s| count(s.status.disk_reserve_bytes);
     Gauge "smt_peer_connected" by "replica": "1 for each connected replica, 0 for known replicas that are not connected",
         |s| peers(s, |peer| Some(flag(peer.connected)));
     Gauge "smt_peer_round_trip_seconds" by "replica": "Last measured round trip", |s| peers(s, |peer| peer.round_trip_s);
@@ -335,6 +368,7 @@ metrics! {
     Counter "smt_subscription_lookups_total": "Times that a subscription has looked for a new answer, operation, balance or stage", |s| count(s.subscription_lookups);
     Counter "smt_rpc_calls_total" by "method": "Calls of clients", |s| counts(&s.traffic.calls);
     Counter "smt_rpc_errors_total" by "kind": "Calls that failed, by kind of error", |s| counts(&s.traffic.errors);
+    Counter "smt_log_lines_dropped_total": "Lines of the node's log that were dropped because standard error did not take them in time", |_| count(smt_base::logging::dropped());
     Gauge "smt_uptime_seconds": "Time since the start of the process", |s| one(s.uptime_s);
     Counter "smt_thread_cpu_seconds_total" by "thread": "User and system time of each thread, such as `core`, `programs` and `index`. Further threads of one name have a number: `rpc`, `rpc-2`. At a rate near 1, that thread limits the node",
         |s| s.threads.clone();
@@ -350,9 +384,23 @@ impl Metric {
         let (family, kind) = match self.kind {
             Kind::Counter => (self.name.trim_end_matches("_total"), MetricType::Counter),
             Kind::Gauge => (self.name, MetricType::Gauge),
+            Kind::Histogram => (self.name, MetricType::Histogram),
         };
         let mut metric = encoder.encode_descriptor(family, self.help, None, kind)?;
-        for (value, number) in (self.read)(sample) {
+        let read = match self.read {
+            Read::Values(read) => read,
+            Read::Latencies(read) => {
+                let Latencies { counts, sum } = read(sample);
+                let buckets: Vec<(f64, u64)> = BOUNDS_S.into_iter().zip(counts).collect();
+                return metric.encode_histogram::<[(&str, &str); 0]>(
+                    sum.as_secs_f64(),
+                    counts.iter().sum(),
+                    &buckets,
+                    None,
+                );
+            }
+        };
+        for (value, number) in read(sample) {
             match self.label {
                 Some(label) => self.write(&mut metric.encode_family(&[(label, value.as_str())])?, number)?,
                 None => self.write(&mut metric, number)?,
@@ -364,7 +412,7 @@ impl Metric {
     fn write(&self, metric: &mut MetricEncoder<'_>, number: f64) -> fmt::Result {
         match self.kind {
             Kind::Counter => metric.encode_counter(&number, None::<&Exemplar<[(&str, &str); 0], f64>>),
-            Kind::Gauge => metric.encode_gauge(&number),
+            Kind::Gauge | Kind::Histogram => metric.encode_gauge(&number),
         }
     }
 }
@@ -391,7 +439,8 @@ pub fn text(sample: Sample) -> String {
 pub fn markdown() -> String {
     let rows = METRICS.iter().map(|metric| {
         let label = metric.label.map(|label| format!("`{label}`")).unwrap_or_default();
-        format!("| `{}` | {label} | {} |\n", metric.name, metric.help)
+        let note = if metric.kind == Kind::Histogram { " (a histogram)" } else { "" };
+        format!("| `{}` | {label} | {}{note} |\n", metric.name, metric.help)
     });
     format!("| metric | label | meaning |\n| --- | --- | --- |\n{}", rows.collect::<String>())
 }

@@ -3,15 +3,18 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `health`, [`measure`] | judge its health, and collect its metrics |
+//! | [`signing`], [`changes`] | judge which seats sign, and log what changes |
 //! | [`seats`], [`genesis`] | report its committee, and serve its genesis |
 //! | [`activity`], `reused` | list the newest payments and operations; clients share one answer for a moment |
 
 pub(crate) mod activity;
+pub(crate) mod changes;
 pub(crate) mod genesis;
 pub(crate) mod health;
 pub(crate) mod measure;
 pub(crate) mod reused;
 pub(crate) mod seats;
+pub(crate) mod signing;
 
 use crate::forwarder::{Forwarder, Request};
 use crate::node::Node;
@@ -128,6 +131,7 @@ impl Status {
             time_ahead_us: self.node.time_ahead_us(),
             behind: self.node.behind(),
             reachable: self.node.connected_replicas().len(),
+            seats: signing::of_seats(&self.node),
             // A follower needs one replica of its shard.
             quorum: if follows { 1 } else { self.node.quorum() },
             follows,
@@ -150,12 +154,14 @@ impl Status {
         let status = self.node.handle.swarm().peers();
         let peers = status.iter().map(|peer| {
             let node = view.peer_book.node(&peer.peer);
+            // A replica's own record says where it is now. The address book may be out of date.
+            let announced = node.and_then(|node| view.records.of(node)?.multiaddrs().into_iter().next());
             schema::Peer {
                 peer_id: peer.peer.to_string(),
                 connected: peer.connected,
                 wire_version: peer.version,
                 waiting: u32::try_from(peer.waiting).unwrap_or(u32::MAX),
-                multiaddr: peer.addr.as_ref().map(ToString::to_string),
+                multiaddr: announced.as_ref().or(peer.addr.as_ref()).map(ToString::to_string),
                 shard: node.map(|node| node.shard.into()),
                 replica: node.map(|node| node.replica.0),
                 round_trip_us: peer.round_trip.map(|time| Decimal(u64::try_from(time.as_micros()).unwrap_or(u64::MAX))),

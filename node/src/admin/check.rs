@@ -129,7 +129,7 @@ fn chain(error: &(dyn std::error::Error + 'static)) -> String {
 }
 
 /// The replica that the store belongs to.
-pub(super) fn owner(identity: &str, network: &Network, genesis_hash: &Digest) -> Result<NodeId, String> {
+pub(crate) fn owner(identity: &str, network: &Network, genesis_hash: &Digest) -> Result<NodeId, String> {
     let bytes = hex::decode(identity).unwrap_or_default();
     let parts = bytes.split_first_chunk::<32>();
     let (genesis, node) = parts.ok_or_else(|| format!("with an unknown owner: {identity}"))?;

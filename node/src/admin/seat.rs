@@ -3,7 +3,7 @@
 //! Each operator asks only the own node. An approval is a file in its state directory ([`smt_replica::seat::approvals`]).
 
 mod node;
-mod shard;
+pub(super) mod shard;
 
 use super::status::Asked;
 use crate::run::replica_files::read_genesis;
@@ -20,7 +20,7 @@ use smt_types::message::NodeId;
 use smt_types::{Reconfiguration, ReplicaIndex, Rules};
 use std::path::{Path, PathBuf};
 
-/// Except in development, a seat that has reported within so many epochs is replaced only on the operator's explicit word.
+/// Except in development, a seat that has signed within the time of so many epochs is replaced only on the operator's explicit word.
 const VOTES_EPOCHS: u64 = 60;
 
 /// Give a seat of a committee new keys: after a lost disk, or as a planned change.
@@ -79,7 +79,7 @@ struct Approve {
     /// Approve without a fingerprint. For development networks only
     #[arg(long, conflicts_with = "confirm")]
     yes: bool,
-    /// Replace a seat that has reported in the last 60 epochs. A planned change of keys needs this, except on development networks
+    /// Replace a seat that has signed in the last 60 epochs. A planned change of keys needs this, except on development networks
     #[arg(long)]
     although_it_votes: bool,
 }
@@ -133,7 +133,7 @@ enum BudgetsAction {
         #[arg(long, value_name = "FUEL")]
         fuel_per_second: Option<u64>,
         /// What their calls may store in a second, such as 8MiB [default: as it is]
-        #[arg(long, value_name = "SIZE", value_parser = crate::run::settings::size)]
+        #[arg(long, value_name = "SIZE", value_parser = smt_base::text::size)]
         bytes_per_second: Option<u64>,
         #[command(flatten)]
         own: Own,
@@ -222,9 +222,9 @@ impl Approve {
         let (shard, file) = (&node.shard, self.request.display());
         let change = Reconfiguration::Seat(Box::new(shard.check_request(&request)?));
         print(&shard.forecast(&change))?;
-        let silence = shard.silence(request.node.replica.0);
-        let lacks_word =
-            !shard.is_development() && !self.although_it_votes && silence.is_some_and(|epochs| epochs <= VOTES_EPOCHS);
+        let lacks_word = !shard.is_development()
+            && !self.although_it_votes
+            && shard.has_signed_within(request.node.replica.0, VOTES_EPOCHS);
         if self.confirm.is_none() && !self.yes {
             let more = if lacks_word { ", and --although-it-votes" } else { "" };
             return print(&format!(
@@ -238,7 +238,7 @@ impl Approve {
         );
         ensure!(
             !lacks_word,
-            "seat {} has reported in the last {VOTES_EPOCHS} epochs. If its operator wants the change, or its key is stolen, add --although-it-votes",
+            "seat {} has signed in the last {VOTES_EPOCHS} epochs. If its operator wants the change, or its key is stolen, add --although-it-votes",
             request.node
         );
         print(&node.approve(change)?)

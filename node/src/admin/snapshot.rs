@@ -221,6 +221,7 @@ fn offline(files: ReplicaFiles, state: &Path, part: &Path) -> anyhow::Result<(St
         bootnodes: Vec::new(),
         admitted: Vec::new(),
         dir: state.to_owned(),
+        genesis_dir: PathBuf::new(),
         is_first_start: first_start::is_permitted(state),
         network,
         params: params(genesis.epoch_ms),

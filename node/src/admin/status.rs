@@ -1,11 +1,14 @@
 //! `smt-node status` and `smt-node peers`: a running node's health, progress and peers, as text or JSON.
 
+use super::seat::shard::signing;
 use super::table::columns;
 use clap::Args;
 use serde_json::json;
 use smt_api::admin::Admin;
 use smt_api::client::{Client, find};
+use smt_api::methods::GetSeats;
 use smt_api::methods::{GetCounters, GetGlobalCut, GetNodeInfo, GetPeers};
+use smt_api::schema::Seats;
 use smt_api::schema::{Counters, Empty, GlobalCut, GlobalCutQuery, NodeInfo, Peer, Peers, Readiness};
 use smt_base::output::{duration, print};
 use std::path::PathBuf;
@@ -60,11 +63,15 @@ impl StatusCommand {
         // These need the core's thread. If it is stuck, the rest is still worth showing.
         let counters = client.call::<GetCounters>(&Empty {}).ok();
         let cut = client.call::<GetGlobalCut>(&GlobalCutQuery::default()).ok();
+        let seats = client.call::<GetSeats>(&Empty {}).ok();
         let text = if self.asked.json {
             let connected = connected(&peers);
-            format!("{}\n", json!({ "info": info, "counters": counters, "cut": cut, "peers_connected": connected }))
+            format!(
+                "{}\n",
+                json!({ "info": info, "counters": counters, "cut": cut, "seats": seats.map(|all| all.seats), "peers_connected": connected })
+            )
         } else {
-            describe(&info, &peers, counters.as_ref(), cut.as_ref())
+            describe(&info, &peers, seats.as_ref(), counters.as_ref(), cut.as_ref())
         };
         print(&text)?;
         let ready = info.readiness == Readiness::Ready;
@@ -76,7 +83,13 @@ fn connected(peers: &Peers) -> usize {
     peers.peers.iter().filter(|peer| peer.connected).count()
 }
 
-fn describe(info: &NodeInfo, peers: &Peers, counters: Option<&Counters>, cut: Option<&GlobalCut>) -> String {
+fn describe(
+    info: &NodeInfo,
+    peers: &Peers,
+    seats: Option<&Seats>,
+    counters: Option<&Counters>,
+    cut: Option<&GlobalCut>,
+) -> String {
     let name = match info.replica {
         u8::MAX => format!("follower of shard {}", info.shard.0),
         replica => format!("replica {}/{replica}", info.shard.0),
@@ -95,6 +108,13 @@ fn describe(info: &NodeInfo, peers: &Peers, counters: Option<&Counters>, cut: Op
         "peers",
         format!("{met} of {known} connected; the shard needs {} of its {} replicas", info.quorum, info.committee_size),
     );
+    let judged: Vec<_> = seats.iter().flat_map(|all| &all.seats).filter(|seat| seat.signs.is_some()).collect();
+    if !judged.is_empty() {
+        let silent: Vec<_> = judged.iter().filter(|seat| seat.signs == Some(false)).collect();
+        let names: String =
+            silent.iter().map(|seat| format!("; {}/{}: {}", info.shard, seat.replica, signing(seat))).collect();
+        row("seats", format!("{} of {} sign{names}", judged.len().saturating_sub(silent.len()), judged.len()));
+    }
     if let Some(counters) = counters {
         let refused: u64 = counters.payments_refused.iter().map(|refused| refused.count.0).sum();
         let (taken, waiting) = (counters.payments_received, counters.waiting);

@@ -1,9 +1,11 @@
 //! The command line of `smt-node dev`.
 
 use super::network::{DevNetwork, DevOptions};
+use super::origin;
 use super::proofs::Proofs;
 use super::settings::DevSettings;
 use super::state::StateDir;
+use smt_base::config::Settings as _;
 use smt_base::config::{ConfigError, Layered};
 use smt_base::process::{self, Interrupts};
 use smt_consensus::prune::Retention;
@@ -56,6 +58,10 @@ pub struct DevCommand {
     /// Delete the network in --state and create a new one.
     #[arg(long)]
     fresh: bool,
+    /// Start from a copy of another network: its exports (`smt-node genesis export`), or directories with them. The copy has that network's
+    /// accounts, objects and prices, and as many shards unless --shards asks for more. Its shielded pool is a new one.
+    #[arg(long, value_name = "PATH", num_args = 1..)]
+    from: Vec<PathBuf>,
     /// Length of an epoch, 100 to 60000 milliseconds. 0 for a second, or as long as this machine needs for so many
     /// replicas [default: 0]
     #[arg(long, value_name = "MS")]
@@ -91,7 +97,7 @@ pub struct DevCommand {
     retain_epochs: Option<u64>,
     /// Keep about SIZE of history, such as 12GiB, but at least 64 epochs.
     /// 0 sets no limit [default: 0]
-    #[arg(long, value_name = "SIZE", value_parser = crate::run::settings::size)]
+    #[arg(long, value_name = "SIZE", value_parser = smt_base::text::size)]
     retain_bytes: Option<u64>,
     /// Keep the history of all shards in this directory, for `smt-node archive`
     #[arg(long, value_name = "DIR")]
@@ -162,12 +168,13 @@ impl DevCommand {
             !self.fresh || settings.state.is_some(),
             "--fresh needs --state: it deletes the network in that directory"
         );
-        let ended = process::block_on(None, self.serve(settings, started));
+        let ended = process::block_on(None, self.serve(layered, started));
         smt_server::http::end();
         ended
     }
 
-    async fn serve(self, settings: &DevSettings, started: Instant) -> anyhow::Result<ExitCode> {
+    async fn serve(self, layered: &Layered<DevSettings>, started: Instant) -> anyhow::Result<ExitCode> {
+        let settings = layered.settings();
         let DevSettings {
             shards,
             replicas,
@@ -197,8 +204,17 @@ impl DevCommand {
             closed,
             currency,
         };
+        let original = origin::last_cut(&self.from)?;
+        let asked_shards = Some(shards).filter(|_| layered.origin("shards") != "default");
+        let shape =
+            original.as_ref().map_or(shape, |cut| origin::shape_of_copy(shape, asked_shards, cut.old_genesis()));
+        DevSettings { shards: shape.shards, ..settings.clone() }
+            .check()
+            .map_err(|broken| anyhow::anyhow!(broken.rule))?;
         process::raise_open_files();
         let state = StateDir::prepare(settings.state.as_deref(), &shape, settings.epoch_ms == 0, self.fresh)?;
+        let genesis = origin::prepare(&state, original.as_ref())?;
+        drop(original);
         let DevSettings { retain_epochs, retain_bytes, disk_reserve_mib, .. } = *settings;
         let retention = Retention { epochs: retain_epochs, bytes: retain_bytes };
         let rpc = settings.rpc.clone();
@@ -209,7 +225,7 @@ impl DevCommand {
             std::thread::spawn(stop_with_parent);
         }
         let mut network = tokio::select! {
-            network = DevNetwork::start(options, state) => network?,
+            network = DevNetwork::start_with(genesis, options, state) => network?,
             () = interrupts.next() => return Ok(ExitCode::from(130)),
         };
         let patience = READY.max(Duration::from_secs(network.endpoints().len() as u64));

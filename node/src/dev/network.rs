@@ -138,6 +138,15 @@ impl DevNetwork {
     /// # Errors
     /// [`DevError`]. Replicas that have started end with the process.
     pub async fn start(options: DevOptions, state: StateDir) -> Result<DevNetwork, DevError> {
+        DevNetwork::start_with(state.shape().genesis(), options, state).await
+    }
+
+    /// The same with a genesis that has the committees of the state's shape.
+    pub(super) async fn start_with(
+        genesis: Genesis,
+        options: DevOptions,
+        state: StateDir,
+    ) -> Result<DevNetwork, DevError> {
         let clock = Clock::start();
         let shape = *state.shape();
         let dir = state.path().to_owned();
@@ -145,7 +154,7 @@ impl DevNetwork {
         if let Some(free_mib) = free_bytes(&dir).map(|free| free >> 20).filter(|free| *free < reserve_mib.into()) {
             return Err(DevError::NoRoom { dir, free_mib, reserve_mib });
         }
-        let genesis = Arc::new(shape.genesis());
+        let genesis = Arc::new(genesis);
         let (network, genesis_hash) = network_of(&genesis)?;
         let network = Arc::new(network);
         let mut peers = BTreeMap::new();
@@ -235,6 +244,7 @@ impl DevNetwork {
             bootnodes: Vec::new(),
             admitted: Vec::new(),
             dir: self.state.replica(node),
+            genesis_dir: self.state.genesis_dir(),
             is_first_start: first_start::is_permitted(self.state.path()),
             network: self.view.network.clone(),
             genesis: self.view.genesis.clone(),

@@ -11,6 +11,9 @@ const SHAPE_FILE: &str = "dev-network.json";
 /// The same file while the network is being deleted.
 const DELETED_FILE: &str = "dev-network.deleted.json";
 
+/// The directory of the genesis.
+const GENESIS_DIR: &str = "genesis";
+
 /// Prefix of temporary directories.
 const TEMPORARY: &str = "smt-dev-";
 
@@ -119,7 +122,7 @@ impl StateDir {
         }
         // Also continues an interrupted deletion.
         if let Some(deleted) = read_shape(&dir, DELETED_FILE)? {
-            for name in replica_dirs(&deleted) {
+            for name in replica_dirs(&deleted).into_iter().chain([GENESIS_DIR.to_owned()]) {
                 remove(&dir.join(name))?;
             }
             let file = dir.join(DELETED_FILE);
@@ -145,6 +148,12 @@ impl StateDir {
     #[must_use]
     pub fn is_resumed(&self) -> bool {
         self.resumed
+    }
+
+    /// The directory with the genesis file, and with the start states if the network continues another one.
+    #[must_use]
+    pub fn genesis_dir(&self) -> PathBuf {
+        self.dir.join(GENESIS_DIR)
     }
 
     /// The store directory of a replica.

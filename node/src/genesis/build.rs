@@ -3,12 +3,14 @@
 use super::{print, publish, words};
 use crate::admin::table::columns;
 use crate::wallet::cli::parse_digest;
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use smt_genesis::description::Description;
-use smt_genesis::founding::{Founded, found};
+use smt_genesis::founding::{Founded, found_after};
 use smt_genesis::operator::Operator;
+use smt_genesis::restart::{Remains, output_files};
 use smt_genesis::{AddressBook, GENESIS_FILE, KEYS_DIR, LIGHT_KEY_FILE, NETWORK_FILE};
+use smt_restart::LastCut;
 use smt_types::{Canonical as _, Digest};
 use std::fs;
 use std::path::PathBuf;
@@ -24,29 +26,36 @@ pub(super) struct BuildCommand {
     /// Write nothing unless the genesis has this hash, which the coordinator has announced
     #[arg(long, value_name = "HASH", value_parser = parse_digest)]
     genesis_hash: Option<Digest>,
+    /// Continue an old network from these exports, or from directories with them. Receipts among them bring back payments that no store
+    /// has. The description needs a table `[restart]`, and --out also gets the start states and the report restart.json
+    #[arg(long, value_name = "PATH", num_args = 1..)]
+    from: Vec<PathBuf>,
 }
 
 impl BuildCommand {
     pub(super) fn run(&self) -> anyhow::Result<()> {
         let description = Description::read(&self.description)?;
-        let Founded { genesis, book } = found(&description)?;
+        let old = self.last_cut(&description)?;
+        let Founded { genesis, book, starts } = found_after(&description, old.as_ref())?;
         let hash = book.genesis_hash;
         let named =
             |(operator, _): &(Operator, PathBuf)| format!("{} {}", operator.name(), words::fingerprint(operator));
         let wanted = self.genesis_hash.unwrap_or(hash);
         ensure!(
             hash == wanted,
-            "these files give the genesis hash {}, not {}. Your description, verifying key or operator files differ from the \
+            "these files give the genesis hash {}, not {}. Your description, verifying key, exports or operator files differ from the \
              coordinator's. Compare the fingerprints: {}",
             hash.to_hex(),
             wanted.to_hex(),
             description.operators.iter().map(named).collect::<Vec<_>>().join(", ")
         );
-        let mut files = vec![(GENESIS_FILE, genesis.to_bytes()), (NETWORK_FILE, book.to_toml().into_bytes())];
-        files.extend(genesis.verifying_keys().map(|keys| (LIGHT_KEY_FILE, keys.concat())));
+        let mut files = old.as_ref().map(|cut| output_files(&genesis, &starts, cut)).unwrap_or_default();
+        files.extend([(GENESIS_FILE.into(), genesis.to_bytes()), (NETWORK_FILE.into(), book.to_toml().into_bytes())]);
+        files.extend(genesis.verifying_keys().map(|keys| (LIGHT_KEY_FILE.into(), keys.concat())));
         self.write(&files)?;
         let parts = [
             words::network(&genesis, &hash)?,
+            old.map(|cut| words::restart(&cut.report)).unwrap_or_default(),
             words::limits(&genesis),
             words::accounts(&genesis),
             operators(&description, &book),
@@ -56,16 +65,41 @@ impl BuildCommand {
         print(&parts.concat())
     }
 
+    /// The last cut of the network that the description continues, if there is one.
+    fn last_cut(&self, description: &Description) -> anyhow::Result<Option<LastCut>> {
+        if self.from.is_empty() && description.restart.is_none() {
+            return Ok(None);
+        }
+        ensure!(!self.from.is_empty(), "the description continues an old network, so name its exports with --from");
+        let remains = Remains::read(&self.from)?;
+        let found = remains.genesis_hash.to_hex();
+        let Some((wanted, choices)) = &description.restart else {
+            bail!(
+                "the description does not name the old network. If its genesis hash is right, add:\n[restart]\ncontinues = \"{found}\""
+            );
+        };
+        ensure!(
+            *wanted == remains.genesis_hash,
+            "the exports have the genesis hash {found}, but restart.continues is {}",
+            wanted.to_hex()
+        );
+        Ok(Some(remains.last_cut(choices)?))
+    }
+
     /// Writes the files that are missing, unless one belongs to another network.
-    fn write(&self, files: &[(&str, Vec<u8>)]) -> anyhow::Result<()> {
+    fn write(&self, files: &[(PathBuf, Vec<u8>)]) -> anyhow::Result<()> {
         let paths = files.iter().map(|(name, bytes)| (self.out.join(name), bytes));
         let (present, missing): (Vec<_>, Vec<_>) = paths.partition(|(path, _)| fs::symlink_metadata(path).is_ok());
         for (path, bytes) in present {
             let is_equal = smt_base::durable::read(&path, bytes.len()).is_ok_and(|found| found == *bytes);
             ensure!(is_equal, "{} already exists with other content and is not overwritten", path.display());
         }
-        fs::create_dir_all(&self.out).with_context(|| format!("making {}", self.out.display()))?;
-        missing.iter().try_for_each(|(path, bytes)| publish(path, bytes))
+        for (path, bytes) in missing {
+            let dir = path.parent().unwrap_or(&self.out);
+            fs::create_dir_all(dir).with_context(|| format!("making {}", dir.display()))?;
+            publish(&path, bytes)?;
+        }
+        Ok(())
     }
 }
 

@@ -5,9 +5,12 @@ use smt_base::host::socket_addr;
 use smt_genesis::address_book::{AddressBook, Holder};
 use smt_genesis::limits::{Bounds, explain, explain_bounds};
 use smt_genesis::operator::Operator;
+use smt_genesis::restart::REPORT_FILE;
 use smt_genesis::seating::{Power, powers};
 use smt_genesis::{GENESIS_FILE, LightKey, NETWORK_FILE};
 use smt_replica::seat::Fingerprint;
+use smt_restart::Report;
+use smt_restart::report::ShardEnd;
 use smt_types::committee::quorum;
 use smt_types::message::NodeId;
 use smt_types::{Access, Address, Amount, Bounded, Digest, Genesis, NetworkKind, ReplicaIndex, ShardAddress};
@@ -69,7 +72,11 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
             format!(
                 "{} base units in {}{}",
                 genesis.supply()?,
-                count(genesis.accounts.len(), "account"),
+                if genesis.predecessor.is_some() {
+                    "the old network's accounts".to_owned()
+                } else {
+                    count(genesis.accounts.len(), "account")
+                },
                 coin.unwrap_or_default()
             ),
         ],
@@ -78,7 +85,39 @@ pub(super) fn network(genesis: &Genesis, hash: &Digest) -> anyhow::Result<String
         ["proofs".to_owned(), proofs.unwrap_or("none: the network has no key for proofs of its state".to_owned())],
         ["pool".to_owned(), pool],
     ];
-    Ok(columns(&rows))
+    let continued = genesis
+        .ancestors()
+        .first()
+        .map(|old| ["continues".to_owned(), format!("network {}, genesis {}", old.network, old.genesis_hash.to_hex())]);
+    Ok(columns(&rows.into_iter().chain(continued).collect::<Vec<_>>()))
+}
+
+/// Where the old shards have ended, and what the last cut has done.
+pub(crate) fn restart(report: &Report) -> String {
+    let row = |end: &ShardEnd| {
+        let seats: Vec<String> = end.seats.iter().map(|seat| format!("{}/{seat}", end.shard)).collect();
+        let verdict =
+            end.doubt.as_ref().map_or("has all that was final".to_owned(), |doubt| format!("WARNING: {doubt}"));
+        [end.shard.clone(), end.epoch.to_string(), seats.join(", "), verdict]
+    };
+    let head = ["old shard", "last epoch", "exported seats", ""].map(str::to_owned);
+    let rows: Vec<_> = [head].into_iter().chain(report.shards.iter().map(row)).collect();
+    let mut lines = vec![format!(
+        "The last cut has made {}, run {}, and delivered {} between shards.",
+        count(report.payments.len(), "payment"),
+        count(report.operations.len(), "operation"),
+        count(report.delivered, "credit")
+    )];
+    let troubles = [
+        (report.left_out.len(), "payments that it has left out"),
+        (report.uncertain.len(), "payments of a forked shard that may or may not count"),
+        (report.skipped.len(), "runs of seqs whose payments are lost"),
+        (report.discrepancies.len(), "sums of money that the exports do not explain"),
+    ];
+    for (number, what) in troubles.into_iter().filter(|(number, _)| *number > 0) {
+        lines.push(format!("WARNING: the report {REPORT_FILE} lists {what}: {number}."));
+    }
+    format!("\n{}{}\n", columns(&rows), lines.join("\n"))
 }
 
 /// What the limits bound.
@@ -92,6 +131,9 @@ pub(super) fn limits(genesis: &Genesis) -> String {
 
 /// The largest balances, and the accounts that collect fees.
 pub(super) fn accounts(genesis: &Genesis) -> String {
+    if genesis.predecessor.is_some() {
+        return String::new();
+    }
     let mut largest = genesis.accounts.to_vec();
     largest.sort_by_key(|(_, balance)| Reverse(*balance));
     let rest = largest.split_off(largest.len().min(ACCOUNTS_MAX));

@@ -106,7 +106,7 @@ impl JoinCommand {
             Err(error) => return Err(error),
         }
         if !is_kept {
-            let written = durable::make_dir(&state).and_then(|()| durable::replace(&kept_file, &verified.file));
+            let written = durable::make_own_dir(&state).and_then(|()| durable::replace(&kept_file, &verified.file));
             written.with_context(|| format!("cannot write {}", kept_file.display()))?;
         }
         if ["retain_bytes", "retain_epochs"].iter().all(|key| layered.origin(key) == "default") {

@@ -127,9 +127,10 @@ impl Session {
         let wanted = self.hrp.as_str();
         match Address::parse(text) {
             Ok((found, address)) if found == self.hrp => Ok(address),
-            Ok((found, _)) => Err(usage(format!(
-                "the address belongs to another network: its prefix is {} instead of {wanted}",
-                found.as_str()
+            Ok((found, address)) => Err(usage(format!(
+                "the address belongs to another network: its prefix is {} instead of {wanted}{}",
+                found.as_str(),
+                crate::dev::in_a_copy(&address, self.hrp)
             ))),
             Err(error) => Err(usage(format!("{error}; give an address ({wanted}1…), `table` or `registry`"))),
         }

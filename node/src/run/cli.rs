@@ -119,7 +119,7 @@ pub struct RunCommand {
     retain_epochs: Option<u64>,
     /// Keep about SIZE of history, such as 12GiB, but at least 64 epochs.
     /// 0 sets no limit [default: 0]
-    #[arg(long, value_name = "SIZE", value_parser = crate::run::settings::size)]
+    #[arg(long, value_name = "SIZE", value_parser = smt_base::text::size)]
     retain_bytes: Option<u64>,
     /// Keep the shard's whole history in this directory, as files that anybody can copy and verify. The node deletes nothing from its store
     /// before it is in there, and fetches the epochs that it has missed.
@@ -217,7 +217,7 @@ pub(crate) fn run_observed(settings: &RunSettings, observe: Observer<'_>) -> any
 
 async fn serve(settings: &RunSettings, started: Instant, observe: Observer<'_>) -> anyhow::Result<ExitCode> {
     process::raise_open_files();
-    let mut interrupts = Interrupts::new()?;
+    let mut interrupts = Interrupts::of_service()?;
     let (mut settings, mut started, mut prover) = (settings.clone(), started, None);
     loop {
         let (member, discovery, genesis) = tokio::select! {
@@ -340,8 +340,18 @@ impl Addresses {
             (None, None) => LISTEN_DEFAULT,
         };
         let mut announce: Vec<Multiaddr> = settings.announce.iter().filter_map(|text| text.parse().ok()).collect();
-        if announce.is_empty() {
-            announce.extend(entry.map(|entry| entry.addr.clone()));
+        // Without `listen`, the book is all that the operator has said. With it, the book only fills in an unspecified address.
+        let is_right = |entry: &&Place| {
+            settings.listen.is_none() || (listen.ip().is_unspecified() && leads_to(&entry.addr, listen))
+        };
+        if let Some(entry) = entry.filter(is_right).filter(|_| announce.is_empty()) {
+            if !leads_to(&entry.addr, listen) {
+                tracing::warn!(
+                    "announcing {} from the address book, which is no address of this machine. Set --announce if the replica has moved",
+                    entry.addr
+                );
+            }
+            announce.push(entry.addr.clone());
         }
         ensure!(
             node.is_follower() || !announce.is_empty() || !listen.ip().is_unspecified(),
@@ -363,6 +373,12 @@ fn own(entry: &Multiaddr) -> Option<SocketAddr> {
     socket_addr(&entry.to_string()).filter(|addr| std::net::TcpListener::bind((addr.ip(), 0)).is_ok())
 }
 
+/// Whether an entry of the address book can mean a replica that listens on this machine at this port. A name may lead anywhere.
+fn leads_to(entry: &Multiaddr, listen: SocketAddr) -> bool {
+    let is_here = socket_addr(&entry.to_string()).is_none() || own(entry).is_some();
+    is_here && everywhere(entry).is_some_and(|any| any.port() == listen.port())
+}
+
 /// All addresses of this machine, with this port.
 fn everywhere(entry: &Multiaddr) -> Option<SocketAddr> {
     let port = entry.to_string().rsplit('/').next()?.parse().ok()?;
@@ -377,6 +393,7 @@ type Started = (Member, JoinHandle<Option<String>>, Arc<Genesis>);
 /// Reads the files and starts the node.
 async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Started> {
     let genesis = required(&settings.genesis, "genesis")?.to_owned();
+    let genesis_dir = genesis.with_file_name("");
     let faucet_key = settings.faucet_key.as_deref().map(crate::faucet::read_key).transpose()?;
     let follow = match (&settings.follow, &settings.keys, &faucet_key) {
         (None, None, Some(key)) => Some(key.public().address().shard(read_genesis(&genesis)?.level).to_string()),
@@ -456,6 +473,7 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         bootnodes: bootnodes.iter().map(|entry| entry.peer).collect(),
         admitted: settings.admit.iter().filter_map(|text| text.parse().ok()).collect(),
         dir: state.clone(),
+        genesis_dir,
         is_first_start,
         network: network.clone(),
         genesis: view.genesis.clone(),
@@ -565,7 +583,8 @@ async fn start(settings: &RunSettings, started: Instant) -> anyhow::Result<Start
         "replica": node.replica.0,
         "genesis": genesis_hash.to_hex(),
     });
-    output::print(&format!("ready {line}")).context("writing to standard output")?;
+    // Standard output may be the log's pipe, so the node must neither wait for it nor end if it is closed.
+    std::thread::spawn(move || drop(output::print(&format!("ready {line}"))));
     Ok((member, discovery, view.genesis.clone()))
 }
 

@@ -28,7 +28,8 @@ pub struct RunSettings {
     pub bootnodes: Vec<String>,
     /// On a closed network: peer ids of the nodes without a seat that this replica serves.
     pub admit: Vec<String>,
-    /// Addresses where peers reach this replica; by default the listen address.
+    /// Addresses where peers reach this replica; by default the listen address. The address book counts only without `listen`, or if that
+    /// names all addresses of the machine.
     pub announce: Vec<String>,
     /// The replica's key file.
     pub keys: Option<PathBuf>,
@@ -104,7 +105,7 @@ impl Default for RunSettings {
             faucet_client_daily: None,
             faucet_daily: None,
             faucet_url: None,
-            log: "warn".to_owned(),
+            log: "smt_node=info,warn".to_owned(),
             rpc: RpcConfig::default(),
         }
     }
@@ -224,15 +225,6 @@ pub(crate) fn check_retained(epochs: u64) -> Result<(), Broken> {
     }
     // A replica that was offline for so long still needs them to catch up.
     Err(Broken::new("retain_epochs", epochs, format!("must be at least {RETAINED_MIN}, or 0 to keep all")))
-}
-
-/// Parses a number of bytes, which may end in `KiB`, `MiB`, `GiB` or `TiB`.
-pub(crate) fn size(text: &str) -> Result<u64, &'static str> {
-    let units = [("KiB", 10), ("MiB", 20), ("GiB", 30), ("TiB", 40)];
-    let (digits, shift) =
-        units.iter().find_map(|(unit, shift)| Some((text.strip_suffix(unit)?, *shift))).unwrap_or((text, 0));
-    let bytes = digits.trim_end().parse::<u64>().ok().and_then(|number| number.checked_mul(1 << shift));
-    bytes.ok_or("expected a number of bytes, or a size such as 512MiB or 12GiB")
 }
 
 /// Parses `/ip4/…/tcp/…/p2p/…`, also with a host name.

@@ -437,6 +437,13 @@ pub struct VerifyReceipt {
     /// Fail if the genesis has another hash
     #[arg(long, value_name = "HASH", env = "SMT_GENESIS_HASH", value_parser = parse_digest)]
     pub genesis_hash: Option<Digest>,
+    /// For a receipt from before a restart: the genesis files of the earlier networks, back to that of the receipt [default: the wallet's
+    /// copies]
+    #[arg(long, value_name = "FILE")]
+    pub old_genesis: Vec<PathBuf>,
+    /// For a receipt from the last moments before a restart: that restart's report, restart.json
+    #[arg(long, value_name = "FILE")]
+    pub report: Option<PathBuf>,
     /// The wallet and the network.
     #[command(flatten)]
     pub choice: Choice,

@@ -7,6 +7,8 @@ mod payments;
 mod private;
 mod proofs;
 mod queries;
+mod restarted;
+mod silence;
 
 pub(crate) use super::choice::wallet_dir;
 pub(crate) use payments::{pay, signing_key};
@@ -162,7 +164,10 @@ pub(crate) fn only_key(wallet_dir: &Path) -> Result<KeyEntry, Failure> {
         [key] => return Ok(key.clone()),
         [] => "the wallet has no key; create one with: smt-node wallet new".to_owned(),
         keys => {
-            format!("the wallet has {} keys, so name one (see --help); `smt-node wallet list` shows them", keys.len())
+            format!(
+                "the wallet has {} keys, so name one, for example with --from (see --help); `smt-node wallet list` shows them",
+                keys.len()
+            )
         }
     };
     Err(Failure::text(Exit::Usage, "no_key", text))

@@ -114,7 +114,7 @@ impl Import {
         let file = artefacts::keep(circuits, name, &key, &hash).map_err(no_circuit)?;
         if name.starts_with("transfer-") {
             let file = file.with_extension("key").display().to_string();
-            let human = format!("wrote the proving key; next: smt-node wallet pool create --proving-key {file}");
+            let human = format!("wrote the proving key; next: smt-node wallet pool create {file}");
             return Ok(Report::new(human, json!({ "proving_key": file })));
         }
         let (field, trust) = (description_field(name), Trust::Ceremony);

@@ -1,8 +1,10 @@
 //! Commits: one writer at a time, poisoned by the first failure.
 
+use smt_base::latency::Latencies;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
+use std::time::Instant;
 
 use rocksdb::{DB, WriteBatch, WriteOptions};
 use smt_consensus::Write;
@@ -135,6 +137,8 @@ pub struct StoreCounters {
     pub buffered_commits: u64,
     /// Bytes handed to the write-ahead log, before its framing.
     pub bytes_written: u64,
+    /// How long the commits with a sync have taken.
+    pub syncs: Latencies,
 }
 
 /// The write side of a store.
@@ -145,6 +149,7 @@ pub(super) struct Writer {
     synced_commits: AtomicU64,
     buffered_commits: AtomicU64,
     bytes_written: AtomicU64,
+    syncs: Mutex<Latencies>,
 }
 
 #[derive(Debug)]
@@ -162,6 +167,7 @@ impl Writer {
             synced_commits: AtomicU64::new(0),
             buffered_commits: AtomicU64::new(0),
             bytes_written: AtomicU64::new(0),
+            syncs: Mutex::default(),
         }
     }
 
@@ -180,6 +186,7 @@ impl Writer {
         if set.is_empty() && !synced {
             return Ok(());
         }
+        let began = Instant::now();
         let (written, result) = if set.is_empty() {
             (0, db.flush_wal(true))
         } else {
@@ -201,6 +208,7 @@ impl Writer {
         if synced {
             state.mark.synced = db.latest_sequence_number();
             self.synced_commits.fetch_add(1, Ordering::Relaxed);
+            smt_base::lock(&self.syncs).record(began.elapsed());
         } else {
             self.buffered_commits.fetch_add(1, Ordering::Relaxed);
         }
@@ -216,6 +224,7 @@ impl Writer {
             synced_commits: self.synced_commits.load(Ordering::Relaxed),
             buffered_commits: self.buffered_commits.load(Ordering::Relaxed),
             bytes_written: self.bytes_written.load(Ordering::Relaxed),
+            syncs: *smt_base::lock(&self.syncs),
         }
     }
 }

@@ -39,7 +39,12 @@ impl LockFile {
     /// Only the owner can access directory and file: whoever can read a file can lock it and so prevent a node from
     /// starting.
     pub fn acquire(dir: &Path) -> Result<Self, StoreError> {
-        durable::make_dir(dir).map_err(|source| StoreError::io("create the directory", dir, source))?;
+        durable::make_own_dir(dir).map_err(|source| StoreError::io("use the directory", dir, source))?;
+        Self::for_reading(dir)
+    }
+
+    /// Locks an existing directory. Root may do so in that of another user, because it will write nothing else.
+    pub(super) fn for_reading(dir: &Path) -> Result<Self, StoreError> {
         let path = dir.join(LOCK_FILE);
         let mut file = OpenOptions::new()
             .read(true)
@@ -49,6 +54,7 @@ impl LockFile {
             .mode(0o600)
             .open(&path)
             .map_err(|source| StoreError::io("open", &path, source))?;
+        durable::give_to_owner(&path).map_err(|source| StoreError::io("change the owner of", &path, source))?;
         // A copied directory may be accessible to others. RocksDB has its own lock in the store.
         close_to_others(&path, 0o600);
         close_to_others(&store_dir(dir), 0o700);

@@ -158,7 +158,7 @@ impl Store {
         // Check this before locking, which would create a lock file.
         let version = files::read_version(dir)?;
         let (identity, header) = version.ok_or_else(|| StoreError::Missing { dir: dir.to_path_buf() })?;
-        let lock = LockFile::acquire(dir)?;
+        let lock = LockFile::for_reading(dir)?;
         let db_dir = files::db_dir(dir);
         files::require_database(dir)?;
         let tear = wal::judge(dir, &db_dir, &header.mark)?;

@@ -20,9 +20,10 @@ fn names(query: &str) -> Vec<&str> {
 
 /// A query may only speak of metrics that are served, and of labels that they have.
 fn check_query(query: &str) {
-    const GRAMMAR: [&str; 6] = ["rate", "increase", "sum", "by", "abs", "instance"];
+    const GRAMMAR: [&str; 9] =
+        ["rate", "increase", "sum", "by", "abs", "or", "histogram_quantile", "min_over_time", "instance"];
     // What stands in quotes is a value.
-    let bare: String = query.split('"').step_by(2).collect();
+    let bare: String = query.split('"').step_by(2).collect::<String>().replace("_bucket", "");
     let metrics: Vec<_> = METRICS.iter().filter(|metric| names(&bare).contains(&metric.name)).collect();
     assert!(!metrics.is_empty(), "no metric of ours in {query}");
     for name in names(&bare) {
@@ -49,7 +50,8 @@ fn the_dashboard_asks_for_metrics_that_are_served() {
 fn the_guide_has_the_table_of_metrics_and_no_word_that_the_program_does_not_know() {
     let table = metrics::markdown();
     assert!(file("docs/reference/metrics.md").contains(&table), "renew the table in metrics.md:\n{table}");
-    let pages = ["network", "deployment", "monitoring", "storage", "seats", "upgrades", "proof-keys"];
+    let pages =
+        ["network", "deployment", "monitoring", "storage", "seats", "upgrades", "proof-keys", "runbooks", "restart"];
     let guide = pages.map(|page| file(&format!("docs/operate/{page}.md"))).concat();
     let known: BTreeSet<&str> =
         METRICS.iter().map(|metric| metric.name).chain(METHODS.iter().map(|method| method.name)).collect();
@@ -59,10 +61,24 @@ fn the_guide_has_the_table_of_metrics_and_no_word_that_the_program_does_not_know
         let is_start = name.ends_with('_') && known.iter().any(|known| known.starts_with(name));
         assert!(is_known || is_start, "{name} in docs/operate");
     }
-    let alerts = guide.lines().filter_map(|line| line.strip_prefix("| alert: `")?.split_once('`'));
-    let alerts: Vec<&str> = alerts.map(|(query, _)| query).collect();
-    assert!(alerts.len() > 4, "{alerts:?}");
-    alerts.into_iter().for_each(check_query);
+}
+
+#[test]
+fn each_alert_asks_for_metrics_that_are_served_and_has_a_runbook() {
+    let (rules, runbooks) = (file("node/deploy/alerts.yml"), file("docs/operate/runbooks.md"));
+    let sections = runbooks.split("\n## ").filter_map(|section| section.split_once('\n'));
+    let sections: BTreeMap<String, &str> =
+        sections.map(|(title, text)| (title.to_lowercase().replace(' ', "-"), text)).collect();
+    let alerts: Vec<&str> = rules.split("- alert: ").skip(1).collect();
+    assert!(alerts.len() > 8, "{alerts:?}");
+    for alert in alerts {
+        let field = |name: &str| alert.lines().find_map(|line| line.trim().strip_prefix(name)).unwrap();
+        let name = alert.lines().next().unwrap();
+        if !field("expr: ").starts_with("up{") {
+            check_query(field("expr: "));
+        }
+        assert!(sections[field("runbook: operate/runbooks.html#")].contains(&format!("`{name}`")), "{name}");
+    }
 }
 
 /// The settings that `smt-node run` would have with these arguments and this environment.

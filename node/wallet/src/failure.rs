@@ -101,7 +101,11 @@ impl IntoFailure for Refusal {
 pub(crate) fn printable(error: Error) -> Error {
     let cause = error.details.get("cause").filter(|_| error.is(&["unreachable", "wrong_network"]));
     let (kind, retryable, advice) = match cause.unwrap_or(&error.kind).as_str() {
-        "wrong_network" if cause.is_some() => ("other_genesis", false, ""),
+        "wrong_network" if cause.is_some() => (
+            "other_genesis",
+            false,
+            "the network may have been restarted, which `smt-node network add` with its new hash accepts: ",
+        ),
         "bad_reply" => ("not_a_node", false, ""),
         kind if cause.is_some() || ["disconnected", "no_answer"].contains(&kind) => {
             ("unreachable", true, "no endpoint answers: ")

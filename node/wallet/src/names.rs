@@ -4,7 +4,7 @@
 //! `networks.json`, which is replaced as a whole under a lock. The genesis itself is pinned by [`network`](crate::network), so a named
 //! network's receipts and proofs can be verified offline.
 //!
-//! A name never changes its genesis hash: it must be removed first. The name `local` is built in. It stands for the development
+//! A name changes its genesis hash only to that of a network which continues the old one. Otherwise it must be removed first. The name `local` is built in. It stands for the development
 //! network on this machine, and never for another kind.
 
 use crate::network::{Network, NetworkError};
@@ -236,7 +236,10 @@ pub fn save(
             return Err(NamesError::Local);
         }
         let taken = name.and_then(|name| names.networks.get_key_value(name));
-        if let Some((name, named)) = taken.filter(|(_, named)| named.genesis_hash != hash) {
+        let ancestors = crate::network::read_genesis(genesis_file, Some(hash))?.0;
+        let ancestors = if ancestors.is_development() { &[] } else { ancestors.ancestors() };
+        let is_continued = |named: &Named| ancestors.iter().any(|old| old.genesis_hash == named.genesis_hash);
+        if let Some((name, named)) = taken.filter(|(_, named)| named.genesis_hash != hash && !is_continued(named)) {
             return Err(NamesError::Taken { name: name.clone(), pinned: named.genesis_hash });
         }
         let network = Network::pin(wallet_dir, hash, genesis_file)?;

@@ -162,6 +162,14 @@ class Store:
         sql = "UPDATE payments SET outcome = coalesce(outcome, ?), reported = 1 WHERE payer = ? AND seq = ? AND signed = ? AND reported = 0"
         return await self._change_each(sql, [(outcome, *_place(entry), entry.signed) for entry, outcome in outcomes])
 
+    async def close(self, entry: Entry) -> None:
+        """Notes that a caller has learnt all that can be known about a payment from before a restart."""
+        await self._change_each("UPDATE payments SET reported = 1 WHERE payer = ? AND seq = ?", [_place(entry)])
+
+    async def has(self, payer: bytes, seq: int) -> bool:
+        """Whether a payment was signed with this seq."""
+        return bool(await self._select("SELECT 1 FROM payments WHERE payer = ? AND seq = ?", payer, seq.to_bytes(8)))
+
     async def reply(self, entry: Entry) -> bytes | None:
         return next((receipt for (receipt,) in await self._select("SELECT receipt FROM replies WHERE payment = ?", entry.record.id)), None)
 

@@ -30,6 +30,14 @@ class Currency(NamedTuple):
     decimals: int
 
 
+def _read_ancestors(reader: Reader) -> list[str]:
+    reader.take(1)
+    ancestors = [reader.take(4 + 32)[4:].hex() for _ in range(reader.number(4))]
+    _starts, _last_headers, _report = reader.take(80 * reader.number(4)), reader.take(41 * reader.number(4)), reader.take(32)
+    _pool = reader.take(45 * reader.number(1))
+    return ancestors
+
+
 def _read_currency(reader: Reader) -> Currency:
     reader.take(1)
     name, decimals = reader.take(reader.count(12)), reader.number(1)
@@ -82,6 +90,8 @@ class Network:
         self.currency = _read_currency(reader) if file.startswith(b"\2", reader.at) else None
         # Only the wallet needs what the genesis says about the shielded pool.
         reader.take(1 + _POOL_BYTES if file.startswith(b"\3", reader.at) else 0)
+        #: The genesis hashes of the networks that this one continues, in hex, the most recent first.
+        self.ancestors = _read_ancestors(reader) if file.startswith(b"\4", reader.at) else []
         reader.end()
 
     def __repr__(self) -> str:

@@ -55,7 +55,8 @@ def nonce_of(payer: bytes, key: str) -> int:
 class Search:
     """One search, for any number of nonces. Its caller is `within` the wait that it passes."""
 
-    def __init__(self, endpoints: Endpoints, network: Network, store: Store, evidence: Evidence, payer: bytes) -> None:
+    def __init__(self, endpoints: Endpoints, network: Network, store: Store, evidence: Evidence, payer: bytes, ancestors: list[Store]) -> None:
+        self._ancestors = ancestors
         self._endpoints, self._network, self._store, self._evidence, self._payer = endpoints, network, store, evidence, payer
         #: An epoch that has passed.
         self._epoch = 0
@@ -123,7 +124,16 @@ class Search:
                 self._epoch = max(self._epoch, await self._evidence.epoch())
                 has_epoch = self._is_worth_storing = True
             else:
-                self._spans[at:at] = await self._fetch(min(_PAGE_MAX, self._reached - span.end))
+                self._spans[at:at] = await self._fetch_or_end(min(_PAGE_MAX, self._reached - span.end))
+
+    async def _fetch_or_end(self, limit: int) -> list[_Span]:
+        """No node has the payments from before a restart, so the search ends at the newest one that this device has signed."""
+        try:
+            return await self._fetch(limit)
+        except SmtError as error:
+            if error.kind == "pruned" and any([await old.has(self._payer, self._reached - 1) for old in self._ancestors]):
+                return [_Span(0, self._reached, 0)]
+            raise
 
     async def _own(self, floor: int) -> _Span | None:
         """The span of the journal's own payments that come next, down to `floor`. The journal knows their keys."""

@@ -71,6 +71,8 @@ class Sender:
         self._endpoints, self._signer = endpoints, signer
         #: Whether a payment that this call has signed is final, and no seq has gone to another journal or become void since.
         self.is_current = False
+        #: The journals of the networks that this one continues.
+        self.ancestors: list[Store] = []
 
     async def prepare(self, requests: Requests, period: float, claims: contextlib.ExitStack, wait: Wait) -> tuple[list[Entry], bool]:
         """Returns the existing payments of some requests and True, or else signs and stores one for the first, or for each if a run is safe.
@@ -152,7 +154,8 @@ class Sender:
         """Returns the next seq, the nonces, and the payments that other devices have made. The account must afford all the others."""
         said, found, amounts = await self._next(wait), [], []
         nonces = {key: secrets.randbits(64) if key is None else nonce_of(self.payer, key) for key in requests}
-        search = Search(self._endpoints, self.network, self.store, self.evidence, self.payer)
+        await self._check_ancestors(requests, said.next_seq)
+        search = Search(self._endpoints, self.network, self.store, self.evidence, self.payer, self.ancestors)
         searched = await search.find(said.next_seq, nonces.values(), period, wait) if None not in requests and period > 0 else {}
         for key, terms in requests.items():
             if paid := searched.get(nonces[key]):
@@ -164,6 +167,27 @@ class Sender:
             needs = f"the payment needs {amount} and a fee of" if count == 1 else f"the {count} payments need {amount} and fees of"
             raise SmtError("insufficient_funds", f"the account has {said.balance}, {needs} {fees}; nothing was signed")
         return said.next_seq, nonces, found
+
+    async def _check_ancestors(self, requests: Requests, next_seq: int) -> None:
+        """Refuses a request that was signed before a restart of the network, unless its seq was still free then."""
+        for old in self.ancestors:
+            entries = await old.by_keys(self.payer, [key for key in requests if key is not None])
+            if None in requests:
+                keyless = [entry for entry in await old.open_payments(self.payer) if entry.idempotency_key is None]
+                entries += [entry for entry in keyless if entry.record.terms == requests[None]]
+            for entry in entries:
+                seq = entry.record.seq
+                if entry.outcome == VOID or next_seq <= seq or await self.store.paid_before(self.payer, seq + 1, 1):
+                    continue
+                advice = f"Use another idempotency key than {entry.idempotency_key!r} for another payment"
+                if entry.idempotency_key is None:
+                    await old.close(entry)
+                    advice = "Repeating the request makes a second payment"
+                message = (
+                    f"this request was signed as payment {entry.record.id.hex()} before the network's restart, and its seq {seq} is used. "
+                    f"So it may be paid. The restart's report and the old network's archive show whether it is. {advice}; nothing was signed"
+                )
+                raise SmtError("signed_before_restart", message)
 
     async def _next(self, wait: Wait) -> Account:
         """Returns the account once its next seq is explained."""

@@ -284,6 +284,7 @@ class AsyncWallet:
     async def _sender(self, wait: Wait) -> Sender:
         network = await self._endpoints.network(wait)
         sender = Sender(self._endpoints, network, self._journal.store(network.hash), self._signer, self._payer)
+        sender.ancestors = [self._journal.store(genesis) for genesis in network.ancestors]
         await sender.evidence.recall()
         return sender
 

@@ -397,6 +397,18 @@ impl Journal {
         self.on("searched", |store, name| store.replace(name, bytes))
     }
 
+    /// The account's journals on the networks that this one continues, the most recent first.
+    pub(crate) fn ancestors(&self, genesis: &smt_types::Genesis) -> Vec<Journal> {
+        let own = self.store.path("");
+        let Some(networks) = own.ancestors().nth(2).filter(|dir| dir.is_dir()) else { return Vec::new() };
+        let open = |old: &smt_types::genesis::Ancestor| {
+            let beside = networks.join(format!("{}-{}", old.network, old.genesis_hash.to_hex()));
+            let dir = if beside.exists() { beside } else { networks.join(old.network.to_string()) };
+            Journal::open(&dir, old.network, self.payer)
+        };
+        genesis.ancestors().iter().map(open).collect()
+    }
+
     /// An empty journal of the same account, in memory.
     pub(crate) fn scratch(&self) -> Journal {
         Journal::within(&Store::in_memory(), self.network, self.payer)

@@ -21,6 +21,7 @@
 //! could also name a next seq that is too high, so that a signed payment stays behind and can be used later. So both count only if the
 //! committee of the payer's shard has signed a state that proves them.
 
+mod ancestors;
 mod delivery;
 mod outcome;
 mod reply;
@@ -323,6 +324,7 @@ impl Sender<'_> {
         let (plan, account) = self.choose_seq(&payer, first.seq, &self.journal.recent()?, patience).await?;
         let (sign_at, has_cleared) = (plan.sign_at, !plan.resend.is_empty());
         let resent = self.clear(plan.resend, patience).await?;
+        self.check_ancestors(requests, sign_at)?;
         let nonce_of = |request: &&Request| Some(search::nonce(&public, request.idempotency_key.as_ref()?));
         let mut searched = BTreeMap::new();
         if first.idempotency_key.is_some() && !first.idempotency_period.is_zero() {

@@ -530,6 +530,8 @@ declare class Network {
         bytes: Uint8Array;
         hash: Uint8Array;
     };
+    /** The genesis hashes of the networks that this one continues, in hexadecimal. */
+    readonly ancestors: string[];
     /**
      * Verifies a receipt (bytes or hex) without any node, and returns the payment that it proves. Check its payee, amount and memo yourself.
      * It also takes the history receipt of an object's payment, or of its reply, which has `answer` or `refusal`.

@@ -35,6 +35,7 @@ function readCurrency(reader: Reader): Currency {
 const DEVELOPMENT_NUMBERS = 2 ** 31;
 const VERIFYING_KEY_BYTES = 296;
 const LEVEL_MAX = 9;
+const ANCESTORS_MAX = 1024;
 const ACCOUNTS_MAX = 2 ** 22;
 /** By the genesis file's purpose. */
 const KINDS = ["value", "development", "value", "test"] as const;
@@ -65,6 +66,8 @@ export class Network {
   readonly hasProofs: boolean;
   /** The key of the circuit Step, then that of Join if the network needs it. Development networks have built-in keys instead. */
   readonly verifyingKey?: { bytes: Uint8Array; hash: Uint8Array };
+  /** The genesis hashes of the networks that this one continues, in hexadecimal. */
+  readonly ancestors: string[] = [];
   readonly #members: Uint8Array[][];
   readonly #successions = new Map<number, Succession>();
   readonly #registries = new Map<number, Uint8Array>();
@@ -107,9 +110,19 @@ export class Network {
     const second = this.isClosed ? nextTag() : first;
     if (second === 2) this.currency = readCurrency(reader);
     const third = second === 2 ? nextTag() : second;
-    need(third === undefined || third === 3, "it has more than it should");
     // Only the wallet needs the program and the keys of the shielded pool.
     if (third === 3) reader.take(32 + 576 + 32);
+    const fourth = third === 3 ? nextTag() : third;
+    need(fourth === undefined || fourth === 4, "it has more than it should");
+    if (fourth === 4) {
+      this.ancestors = reader.list(ANCESTORS_MAX, () => bytesToHex(reader.take(4 + 32).subarray(4)));
+      // Each shard's start state has the root of its accounts, their sum, the root of its objects, and its log's position.
+      for (const start of reader.list(shards, () => new Reader(reader.take(80).subarray(32)))) balances.push(start.u64());
+      // The old shards' last headers, the hash of the report, and the origin of the pool follow.
+      reader.list(shards, () => reader.take(41));
+      reader.take(32);
+      reader.take(45 * reader.number(1));
+    }
     reader.end();
 
     const supply = balances.reduce((sum, balance) => sum + balance, 0n);

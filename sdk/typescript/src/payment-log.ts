@@ -119,6 +119,17 @@ export class PaymentLog {
     return found;
   }
 
+  /** The entry with this seq. */
+  async at(seq: bigint): Promise<Entry | undefined> {
+    return (await this.runAt(seq, await this.last()))?.entries.find(({ payment }) => payment.seq === seq);
+  }
+
+  /** Whether the payment with this seq has a receipt. */
+  async isPaid(seq: bigint): Promise<boolean> {
+    const entry = await this.at(seq);
+    return entry !== undefined && ((await this.outcomes([entry])).get(entry) ?? VOID) !== VOID;
+  }
+
   /** The entries of the last run that follow the last one with an outcome. Only they can be waiting for their seqs. */
   async unsettled(last: Run | undefined): Promise<Entry[]> {
     const [entries, outcomes] = [last?.entries ?? [], await this.outcomes(last?.entries ?? [])];

@@ -80,6 +80,7 @@ export class Search {
     private readonly last: Run | undefined,
     private readonly account: Uint8Array,
     private readonly deadline: Deadline,
+    private readonly ancestors: PaymentLog[],
   ) {}
 
   /** The payments below the seq `next` that have one of these nonces (in hex), by nonce. The others are unused within the period. */
@@ -139,9 +140,17 @@ export class Search {
         if (own) this.#spans.splice(at, 0, own);
         // With a newer epoch, the last span may turn out to be old enough.
         else if (!hasEpoch) hasEpoch = await this.#learnEpoch();
-        else this.#spans.splice(at, 0, ...(await this.#fetch(Math.min(PAGE_MAX, this.#reached - floor))));
+        else this.#spans.splice(at, 0, ...(await this.#fetch(Math.min(PAGE_MAX, this.#reached - floor)).catch((error) => this.#end(error))));
       }
     }
+  }
+
+  /** No node has the payments from before a restart, so the search ends at the newest one that this device has signed. */
+  async #end(error: unknown): Promise<Span[]> {
+    for (const old of isKind(error, "pruned") ? this.ancestors : []) {
+      if (await old.at(BigInt(this.#reached - 1))) return [{ first: 0, end: this.#reached, epoch: 0 }];
+    }
+    throw error;
   }
 
   /** The span of the journal's own payments that come next, down to `floor`. The journal knows their keys. */

@@ -65,6 +65,8 @@ const TAKEN = ["seq_used", "void", "seq_conflict", "pruned"];
 export class Sender {
   readonly address: Address;
   readonly log: PaymentLog;
+  /** The logs of the networks that this one continues. */
+  readonly ancestors: PaymentLog[];
   readonly #connection: Endpoints;
   readonly #account: Uint8Array;
   readonly #certifier: Certifier;
@@ -75,6 +77,7 @@ export class Sender {
     this.address = addressText(this.#account, network.address_prefix);
     this.#certifier = new Certifier(connection, network, shardOf(this.#account, network.level), journal);
     this.log = new PaymentLog(journal.shelf(network.hash, bytesToHex(this.#account)));
+    this.ancestors = network.ancestors.map((hash) => new PaymentLog(journal.shelf(hash, bytesToHex(this.#account))));
   }
 
   /** The account at an endpoint that has applied the journal's finished payments. */
@@ -111,7 +114,8 @@ export class Sender {
 
   /** The payments with these nonces that other devices have made below the seq `next`. Throws `outcome_unknown` if the search is incomplete. */
   search(last: Run | undefined, next: bigint, nonces: string[], periodMs: number, deadline: Deadline): Promise<Map<string, Found>> {
-    return new Search(this.#connection, this.network, this.#certifier, this.log, last, this.#account, deadline).find(next, nonces, periodMs);
+    const search = new Search(this.#connection, this.network, this.#certifier, this.log, last, this.#account, deadline, this.ancestors);
+    return search.find(next, nonces, periodMs);
   }
 
   /**

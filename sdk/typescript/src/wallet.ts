@@ -479,6 +479,7 @@ export class Wallet {
 
   /** Returns the nonces of the requests' keys, and the payments that other devices have made with them. The account must afford all others. */
   async #plan(sender: Sender, last: Run | undefined, { balance, nextSeq }: Account, requests: Requests, periodMs: number, deadline: Deadline) {
+    await checkAncestors(sender, requests, nextSeq);
     const nonces = new Map<string | undefined, Uint8Array>();
     for (const key of requests.keys()) if (key !== undefined) nonces.set(key, nonceOf(this.#publicKey, key));
     const searched = nonces.size > 0 && periodMs > 0 && (await sender.search(last, nextSeq, [...nonces.values()].map(bytesToHex), periodMs, deadline));
@@ -610,6 +611,27 @@ const eitherOf = (result: Payment | SmtError): PayoutResult => (result instanceo
 
 function checkStage(wait: Stage): void {
   if (!Object.hasOwn(REACHED, wait)) throw new SmtError("invalid_value", 'the stage to wait for is "final", "snapshotted" or "credited"');
+}
+
+/** Refuses a request that was signed before a restart of the network, unless its seq was still free then. */
+async function checkAncestors({ log, ancestors }: Sender, requests: Requests, nextSeq: bigint): Promise<void> {
+  for (const old of ancestors) {
+    const [last, terms] = [await old.last(), requests.get(undefined)];
+    const entries = terms
+      ? (await old.open(last)).filter((entry) => entry.key === undefined && hasTerms(entry, terms))
+      : await old.withKeys([...requests.keys()] as string[], last);
+    const outcomes = await old.outcomes(entries);
+    for (const entry of entries) {
+      const { seq, id } = entry.payment;
+      if (outcomes.get(entry) === VOID || nextSeq <= seq || (await log.isPaid(seq))) continue;
+      if (terms) await old.report([entry], "pay");
+      const advice = terms ? "Repeating the request makes a second payment" : `Use another idempotency key than "${entry.key}" for another payment`;
+      const message =
+        `this request was signed as payment ${id} before the network's restart, and its seq ${seq} is used. So it may be paid. The ` +
+        `restart's report and the old network's archive show whether it is. ${advice}; nothing was signed`;
+      throw new SmtError("signed_before_restart", message);
+    }
+  }
 }
 
 const hasTerms = ({ payment }: Keyed, { payee, amount, memo }: Terms) =>

@@ -69,6 +69,6 @@ pub fn terms(genesis: &Genesis, hash: &Digest) -> Terms {
         Some(named) => (named.verifying_key.to_vec(), named.proving_key.0),
         None => (VerifyingKey::development().as_bytes().to_vec(), [0; 32]),
     };
-    let unit_price = genesis.limits.prices.map_or(0, |prices| prices.unit_price.0);
-    Terms { network: hash.0, key, proving_key, unit_price }
+    let origin = genesis.pool_origin(*hash);
+    Terms { network: origin.network.genesis_hash.0, key, proving_key, unit_price: origin.unit_price.0 }
 }

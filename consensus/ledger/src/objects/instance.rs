@@ -4,6 +4,9 @@ use super::state::SAVED;
 use borsh::{BorshDeserialize, BorshSerialize};
 use smt_types::{Address, Digest};
 
+/// The program of a table that was built into a shard before the shard was split. No module has this hash.
+pub(super) const TABLE_PROGRAM: Digest = Digest::ZERO;
+
 /// An object that somebody has created.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Instance {
@@ -45,6 +48,7 @@ impl Instance {
         [Some((self.program, self.program_bytes)), next.filter(|(program, _)| *program != self.program)]
             .into_iter()
             .flatten()
+            .filter(|(program, _)| *program != TABLE_PROGRAM)
     }
 
     /// Whether it has been removed or destroyed. The record stays until its state is deleted.

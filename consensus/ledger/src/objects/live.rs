@@ -6,7 +6,7 @@ use super::charges;
 use super::description::{INIT, MethodKind};
 use super::engine::Module;
 use super::failure::{failure, refuse, unknown_method, unknown_object};
-use super::instance::{Instance, Upgrade};
+use super::instance::{Instance, TABLE_PROGRAM, Upgrade};
 use super::journal::{Journal, ReadSet, VOLATILE};
 use super::key_value::KeyValue;
 use super::lanes;
@@ -95,8 +95,12 @@ pub(super) struct Found {
 /// The description of an object of a shard, if it is a built-in one.
 #[must_use]
 pub fn built_in_description(shard: ShardAddress, object: &Address) -> Option<&'static str> {
-    let described = [(built_in(shard), KeyValue::DESCRIPTION), (registry_of(shard), Registry::DESCRIPTION)];
-    described.into_iter().find(|(address, _)| address == object).map(|(_, description)| description)
+    // The table of a shard that a restart has split stays at its address.
+    let mut tables = (0..=shard.level()).filter_map(|level| shard.prefix(level)).map(built_in);
+    if tables.any(|table| table == *object) {
+        return Some(KeyValue::DESCRIPTION);
+    }
+    (*object == registry_of(shard)).then_some(Registry::DESCRIPTION)
 }
 
 impl LiveObjects {
@@ -244,6 +248,9 @@ impl LiveObjects {
             return built_in(Arc::new(Registry { shard, storage, programs }));
         }
         let Instance { program, owner, upgrade, .. } = instance()?;
+        if program == TABLE_PROGRAM {
+            return built_in(Arc::new(KeyValue));
+        }
         Some(Found { program: self.module(&program)?, hash: program, owner, upgrade })
     }
 

@@ -15,6 +15,7 @@
 //! | `c`, object | [`Counters`] |
 //! | `e`, object | [`Failing`] |
 //! | `f` | the shard's [`Budget`] |
+//! | `j` | the time at which the old network stopped, until the first entry after a restart |
 //! | `m`, object, number | [`Pending`] |
 //! | `n` | the time of the newest entry |
 //! | `o`, object | [`Turn`], if its queue has a call |
@@ -45,6 +46,9 @@ const DELIVER_MAX: usize = 512;
 
 /// A message that has not run so long after its cut expires, microseconds. Replies wait for any time.
 const WAIT_US: u64 = 60_000_000;
+
+/// How much older than the first entry after a restart the inherited messages are taken to be, in microseconds.
+const HEAD_START_US: u64 = WAIT_US / 3;
 
 /// Longest pause of a repeated call that keeps failing, unless its period is longer.
 pub(super) const BACK_OFF_US_MAX: u64 = 60_000_000;
@@ -242,6 +246,44 @@ pub(crate) fn arrivals(epoch: Epoch, time_us: u64, credits: &[Credit]) -> Change
     credits.iter().zip(0..).map(row).collect()
 }
 
+pub(super) fn paused_key() -> Bytes {
+    ledger_key(b'j', &[])
+}
+
+/// The time at which the shard's predecessor stopped. It is `None` from the first entry of the log on.
+pub(super) fn paused_us(states: &States) -> Option<u64> {
+    decode(states.get(&paused_key())?)
+}
+
+/// All calls in all queues, each with its object.
+fn all_queued(states: &States) -> Vec<(Address, Queued)> {
+    let prefix = ledger_key(b'q', &[]);
+    let object = |key: &[u8]| key.get(prefix.len()..)?.first_chunk().copied().map(Address);
+    states.with_prefix(&prefix).filter_map(|(key, value)| object(&key).zip(decode(value))).collect()
+}
+
+/// Takes the messages and replies of a stopped shard out of their queues, and returns them followed by the arrivals. It leaves turns and
+/// indexes as they are, because a restart drops those.
+pub(super) fn take_waiting(states: &mut States) -> Vec<Credit> {
+    let mut waiting = Vec::new();
+    for (object, queued) in all_queued(states) {
+        let key = queued.key(&object);
+        match queued.source {
+            Source::Schedule { .. } => continue,
+            Source::Message(message) => waiting.push(message),
+            Source::Reply(number) => {
+                if let Some(mut pending) = pending::get(states, &object, number) {
+                    waiting.extend(pending.reply.take());
+                    states.set(&pending::key(&object, number), Some(&pending.to_bytes().into()));
+                }
+            }
+        }
+        states.set(&key, None);
+    }
+    waiting.extend(rows::<Arrival>(states, ledger_key(b'a', &[])).map(|arrival| arrival.credit));
+    waiting
+}
+
 /// How many arrivals wait. Cost: reads their keys.
 pub(super) fn waiting(states: &States) -> usize {
     states.with_prefix(ledger_key(b'a', &[])).count()
@@ -378,6 +420,9 @@ pub(super) fn tasks(states: &States, until_us: u64, limit: usize) -> impl Iterat
     let expire = |(time_us, _, _)| Task { time_us, item: Item::Deliver { epoch: Epoch(0) } };
     let delivery = rows(states, ledger_key(b'a', &[])).next().map(deliver);
     let delivery = delivery.or_else(|| expired(states, until_us).next().map(expire));
+    // After a restart, any entry sets the queues going again.
+    let delivery =
+        delivery.or_else(|| paused_us(states).map(|_| Task { time_us: 0, item: Item::Deliver { epoch: Epoch(0) } }));
     let turns = rows::<(u64, Address, u64)>(states, ledger_key(b't', &[]))
         .take_while(move |(time_us, ..)| *time_us <= until_us);
     delivery
@@ -426,7 +471,29 @@ impl Queues<'_> {
     pub(super) fn begin(&mut self, stamp_us: u64) -> u64 {
         let now = self.now().max(stamp_us);
         self.put(ledger_key(TIME_KEY, &[]), &now);
+        if let Some(paused_us) = paused_us(self.states) {
+            self.resume(paused_us, now);
+        }
         now
+    }
+
+    /// Moves everything that has waited through a restart to the new network's time. Each scheduled call keeps the delay that it had left.
+    fn resume(&mut self, paused_us: u64, now: u64) {
+        self.remove(paused_key());
+        // Queues are ordered by time, and these messages have to run before those of any cut that precedes this entry.
+        let time_us = now.saturating_sub(HEAD_START_US);
+        let inherited: Vec<Arrival> = rows(self.states, ledger_key(b'a', &[&0u64.to_be_bytes()])).collect();
+        for arrival in inherited {
+            self.put(arrival_key(arrival.epoch, arrival.number), &Arrival { time_us, ..arrival });
+        }
+        let mut scheduled = all_queued(self.states);
+        scheduled.iter().for_each(|(object, queued)| self.unqueue(object, queued));
+        for (object, queued) in &mut scheduled {
+            queued.head.time_us = queued.head.time_us.saturating_add(now).saturating_sub(paused_us);
+            self.push(object, queued);
+        }
+        scheduled.dedup_by_key(|(object, _)| *object);
+        scheduled.iter().for_each(|(object, _)| self.keep_turn(object));
     }
 
     /// An entry ends, and leaves the buckets so.

@@ -100,6 +100,22 @@ pub fn program_cost(length: usize) -> u64 {
     (0..length).step_by(PART_BYTES).map(part).chain([published, compiled]).fold(0, u64::saturating_add)
 }
 
+/// What a row of the registry is about.
+pub(super) enum Subject {
+    Object(Address),
+    /// A program, or a part of one.
+    Program,
+    Other,
+}
+
+pub(super) fn subject(key: &[u8]) -> Subject {
+    match (key.split(|byte| *byte == 0).next(), key.last_chunk()) {
+        (Some(b"object" | b"upgrade"), Some(object)) => Subject::Object(Address(*object)),
+        (Some(b"part" | b"program"), _) => Subject::Program,
+        _ => Subject::Other,
+    }
+}
+
 /// Who pays for the row of the registry with this key, whose plain cost is `cost`.
 pub(super) fn charge(key: &[u8], value: &[u8], cost: u64) -> Option<Charge> {
     let address = |bytes: &[u8]| bytes.first_chunk().copied().map(Address);

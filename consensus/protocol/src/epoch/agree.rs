@@ -35,7 +35,10 @@ impl EpochState {
         let Some(own) = self.reports.get(&cx.me().replica) else { return false };
         let committee = &cx.id.committee;
         let is_up = |replica| {
-            let reported_at = self.reported_at.get(&replica).filter(|_| Some(replica) != self.left_out(cx.id));
+            let reported_at = self
+                .reported_at
+                .get(&replica)
+                .filter(|_| Some(replica) != self.left_out(cx.id) && replica != cx.me().replica);
             reported_at.is_some_and(|at| cx.now.saturating_sub(*at) <= UP_US.saturating_add(cx.id.params.epoch_us))
         };
         let awaits = |agrees: &dyn Fn(&Report) -> bool, unlikely: Option<ReplicaIndex>| {

@@ -59,6 +59,7 @@ impl Parts {
     pub(super) fn sign_report(&mut self, cx: &mut Cx<'_>) {
         let Parts { certify, epoch, links, order, .. } = self;
         let (number, view, me) = (epoch.current(), epoch.keeper.view(), cx.me().replica);
+        epoch.reported_at.insert(me, cx.now);
         if let Some(stored) = stored::report(cx.reader, number, view) {
             cx.broadcast(Message::Report(Box::new(stored.clone())));
             epoch.take_report(stored);

@@ -112,6 +112,7 @@ impl Parts {
                 return self.enter_view(cx, next);
             }
             if epoch.is_repeat_due(cx) {
+                epoch.reported_at.insert(cx.me().replica, cx.now);
                 epoch.repeat(cx);
             }
         }

@@ -96,9 +96,24 @@ impl Metering {
         let shards = shape.shards.iter().copied();
         Metering {
             fee: shape.genesis.limits.fee().0.into(),
-            books: shards.clone().map(|shard| ((shard, LogPoint::default()), Books::default())).collect(),
+            books: shards.clone().map(|shard| ((shard, shape.log_start(shard)), Books::default())).collect(),
             holders: shards.map(|shard| (shard, [built_in(shard), registry_of(shard)].into())).collect(),
             ..Metering::default()
+        }
+    }
+
+    /// Takes over the books of a network that has had its last cut. A restart forgets debts, and the first child of a shard gets the gas
+    /// that was spent and not yet paid for.
+    pub(super) fn inherit(&mut self, old: &Metering, shape: &Shape) {
+        self.books.clear();
+        for ((parent, _), books) in old.books.iter().filter(|_| old.fee > 0) {
+            let unpaid = books.spent - old.collected[parent] * u128::from(FEE_GAS) / old.fee;
+            for (nth, shard) in parent.shards(shape.level).enumerate() {
+                let start = shape.log_start(shard);
+                let spent = if nth == 0 { unpaid } else { 0 };
+                self.books.insert((shard, start), Books { spent, debts: BTreeMap::new(), ..books.clone() });
+                self.holders.entry(shard).or_default().extend(&old.holders[parent]);
+            }
         }
     }
 
@@ -107,7 +122,12 @@ impl Metering {
     /// # Errors
     /// The first invariant that a new entry among them breaks.
     pub fn runs(&mut self, ledger: &ShardLedger, results: &Results) -> Check {
-        let (shard, entries) = (ledger.shard(), results.entries());
+        self.runs_entries(ledger, results.entries())
+    }
+
+    /// The same for any entries that follow a ledger's state.
+    pub(super) fn runs_entries(&mut self, ledger: &ShardLedger, entries: &[(Arc<Entry>, Executed)]) -> Check {
+        let shard = ledger.shard();
         if self.fee == 0
             || entries.first().is_none_or(|(first, _)| first.signed.header.position != ledger.ran() + 1)
             || entries.iter().all(|(entry, _)| self.books_before(shard, entry).is_none())
@@ -137,6 +157,11 @@ impl Metering {
         Ok(())
     }
 
+    /// Forgets the books of all entries of a shard but the one at which its log has ended for good.
+    pub(super) fn end_at(&mut self, shard: ShardAddress, end: LogPoint) {
+        self.books.retain(|(other, point), _| *other != shard || *point == end);
+    }
+
     /// The books before an entry that has not been checked yet.
     fn books_before(&self, shard: ShardAddress, entry: &Entry) -> Option<&Books> {
         let header = &entry.signed.header;
@@ -147,10 +172,14 @@ impl Metering {
 
     /// A cut is agreed. Returns what the registry pays to the fee account with it.
     pub(super) fn cut(&mut self, value: &CutValue) -> Result<u128, Broken> {
+        self.cut_at(value.shard, value.log.end)
+    }
+
+    /// The same for a cut whose log ends at `end`.
+    pub(super) fn cut_at(&mut self, shard: ShardAddress, end: LogPoint) -> Result<u128, Broken> {
         if self.fee == 0 {
             return Ok(0);
         }
-        let (shard, end) = (value.shard, value.log.end);
         let books = self.books.get(&(shard, end)).ok_or_else(|| (PAID, format!("no replica has run {end:?}")))?;
         let owed = books.spent * self.fee / u128::from(FEE_GAS);
         self.books.retain(|(other, point), _| *other != shard || point.position > end.position || *point == end);

@@ -10,6 +10,7 @@ use crate::watch::objects::Objects;
 use crate::watch::routes::{self, PlainRoutes};
 use crate::watch::{Broken, Check, KnownBatch, Watch};
 use smt_ledger::objects::registry_of;
+use smt_types::Payment;
 use smt_types::credit::Credit;
 use smt_types::message::NodeId;
 use smt_types::report::{BatchBits, Report, SourceCount};
@@ -81,7 +82,11 @@ impl Model {
             let totals = Totals { supply: i128::from(header.supply.0), ..Totals::default() };
             (header.shard, vec![totals])
         });
-        let accounts = shape.genesis.accounts.iter().map(start).collect();
+        let continued = shape.starts.iter().flat_map(|start| &start.accounts);
+        let continued = continued.map(|(address, account)| {
+            (*address, Account { balance: account.balance.0.into(), next: account.next_seq.0 })
+        });
+        let accounts = shape.genesis.accounts.iter().map(start).chain(continued).collect();
         Model {
             level: shape.level,
             routes: PlainRoutes::of(shape),
@@ -119,6 +124,42 @@ impl Model {
             (received < sent.len() as u64).then_some((*from, *to))
         };
         self.outboxes.iter().filter_map(open).collect()
+    }
+
+    /// The last cut before a restart: it delivers all credits, and then makes the payments of objects and of keys.
+    pub(super) fn last_cut(&mut self, payments: &[&Payment], gas_fees: &[(ShardAddress, i128)]) -> Check {
+        for ((from, to), sent) in self.outboxes.clone() {
+            let received =
+                self.totals[&to].last().and_then(|totals| totals.received.get(&from)).map_or(0, |(count, _)| *count);
+            sent[received as usize..].iter().for_each(|credit| self.deliver(*credit));
+        }
+        for credit in self.objects.take_uncut().into_iter().filter(Credit::travels) {
+            if credit.has_money() && !credit.is_reply() {
+                self.charge(credit.payer);
+            }
+            self.accounts.entry(credit.payer).or_default().balance -= i128::from(credit.amount.0);
+            self.deliver((credit.payment, credit.payee, credit.amount.0));
+        }
+        for payment in payments {
+            let (payer, credit) = (payment.payer.address(), (payment.id(), payment.payee, payment.amount.0));
+            let account = self.accounts.entry(payer).or_default();
+            hold!(
+                "1 uniqueness",
+                account.next == payment.seq.0,
+                "the last cut makes {payment:?} at seq {}",
+                account.next
+            );
+            (account.balance, account.next) = (account.balance - i128::from(payment.amount.0), account.next + 1);
+            self.charge(payer);
+            self.objects.paid(payer, credit);
+            self.deliver(credit);
+        }
+        gas_fees.iter().try_for_each(|(shard, price)| self.collect(*shard, *price))
+    }
+
+    fn deliver(&mut self, credit @ (_, payee, amount): Outgoing) {
+        self.accounts.entry(payee).or_default().balance += i128::from(amount);
+        self.objects.credited(credit);
     }
 
     /// Passes a slot without a payment.

@@ -168,6 +168,45 @@ impl Objects {
         self.uncut.extract_if(.., |at, _| is_covered(value, at)).flat_map(|(_, sent)| sent).collect()
     }
 
+    /// All that operations have sent since the last cuts.
+    pub(super) fn take_uncut(&mut self) -> Vec<Credit> {
+        take(&mut self.uncut).into_values().flatten().collect()
+    }
+
+    /// A restart keeps every message that has not run, exactly once, and those that were waiting stay in front and in their order.
+    pub(super) fn are_kept(&self, kept: &[Credit]) -> Check {
+        let messages = || kept.iter().filter(|credit| !credit.is_reply());
+        for (object, waiting) in &self.waiting {
+            let first =
+                messages().filter(|credit| credit.payee == *object).take(waiting.len()).map(|credit| credit.payment);
+            hold!(
+                NAME,
+                first.eq(waiting.iter().map(|credit| credit.payment)),
+                "a restart changes the queue of {object:?}"
+            );
+        }
+        let due = self.waiting.values().flatten().chain(&self.brought).filter(|credit| !credit.is_reply());
+        let (mut due, mut found): (Vec<_>, Vec<_>) =
+            (due.map(|credit| credit.payment).collect(), messages().map(|credit| credit.payment).collect());
+        due.sort_unstable();
+        found.sort_unstable();
+        hold!(NAME, due == found, "a restart keeps the messages {found:?} instead of {due:?}");
+        Ok(())
+    }
+
+    /// Begins a restarted network with these messages and replies. `old` knows what was sent before, unless some of that is lost.
+    pub(super) fn inherit(&mut self, kept: &[Credit], old: Option<&Objects>) {
+        self.sent = old.map(|old| old.sent.clone()).unwrap_or_default();
+        for credit in kept {
+            if credit.is_reply() {
+                self.replies.insert(credit.payment);
+            } else {
+                *self.held.entry(credit.payee).or_default() += 1;
+                self.waiting.entry(credit.payee).or_default().push_back(credit.clone());
+            }
+        }
+    }
+
     /// Something that is still on its way.
     #[must_use]
     pub fn open(&self) -> Option<String> {

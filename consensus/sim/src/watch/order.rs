@@ -37,6 +37,12 @@ pub struct Ordered {
 }
 
 impl Ordered {
+    /// The ordinal at which an operation has run.
+    #[must_use]
+    pub fn ordinal_of(&self, id: &OperationId) -> Option<u64> {
+        self.ordinals.get(&id.0.0[..]).copied()
+    }
+
     /// Operations that have run.
     #[must_use]
     pub fn count(&self) -> usize {

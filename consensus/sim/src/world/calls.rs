@@ -24,7 +24,7 @@ pub(super) enum Call {
 impl World {
     /// A caller calls, or asks for a confirmation.
     pub(super) fn calls(&mut self, caller: usize) -> Result<(), Broken> {
-        if self.calm && self.callers[caller].is_hasty {
+        if self.callers[caller].is_retired || (self.calm && self.callers[caller].is_hasty) {
             return Ok(());
         }
         let floor = self.heard.get(&self.callers[caller].shard).copied().unwrap_or(0);
@@ -176,7 +176,8 @@ impl World {
             let has_rung =
                 if live.waits_for_gas(object) { counts.rung < counts.planned } else { counts.rung == counts.planned };
             // It takes a gap in the numbers of messages for a fault.
-            let is_right = counts.faults <= self.watch.model.objects.missed(object, trader::HEAR) && has_rung;
+            let early = if self.set_back.is_some_and(|shard| shard.contains(object)) { counts.rung } else { 0 };
+            let is_right = counts.faults <= self.watch.model.objects.missed(object, trader::HEAR) + early && has_rung;
             hold!(NAME, is_right && counts.told == counts.answered + counts.refused, "{object:?}: {counts:?}");
             (answered, heard) = (answered + counts.answered, heard + counts.heard);
         }
@@ -186,12 +187,14 @@ impl World {
 
     /// All replicas that have run as much have counted as far.
     pub(super) fn counts_agree(&self) -> Result<(), Broken> {
-        for node in self.nodes.iter().filter(|node| !self.watch.liars.contains(&node.id)) {
+        for node in self.nodes.iter().filter(|node| !self.watch.liars.contains(&node.id) && !self.has_lost_entries) {
             let Some(replica) = &node.replica else { continue };
             let newest = self.heard.get(&node.id.shard).map_or(0, |ordinal| position_of(*ordinal).0);
             let mut arguments = Vec::new();
             ciborium::into_writer(&(crate::callers::COUNT,), &mut arguments).unwrap();
-            let object = smt_ledger::objects::built_in(node.id.shard);
+            // After a split, the callers still count in the table of the old shard.
+            let counter = self.callers.iter().find(|caller| caller.is_counting() && caller.shard == node.id.shard);
+            let object = counter.map_or(smt_ledger::objects::built_in(node.id.shard), |caller| caller.object);
             let live = replica.ledger().live_objects();
             let Some(answer) = live.query(&object, 4, &arguments, 0, None).and_then(|queried| queried.outcome.ok())
             else {

@@ -81,7 +81,7 @@ impl World {
     }
 
     pub(super) fn finish(&mut self) -> Result<(), Broken> {
-        self.counts.certified = self.watch.certified.len() as u64;
+        self.counts.certified += self.watch.certified.len() as u64;
         self.counts.told = self.watch.passed_on;
         self.counts.joined = self.watch.model.joined.len() as u64;
         self.counts.credited = self.watch.model.credited.len() as u64;

@@ -112,7 +112,8 @@ impl World {
             self.pace.log_ends.get(&vote.value).filter(|_| vote.phase == Phase::Prepare && self.shape.replicas > 3);
         let Some(end) = end else { return Ok(()) };
         let before = stored::decision(&host.store, Epoch(vote.epoch.0 - 1)).map(|cut| cut.value.log);
-        let Some(before) = before.or((vote.epoch == Epoch(1)).then(Default::default)) else { return Ok(()) };
+        let first = smt_types::LogHead { end: self.shape.log_start(host.id.shard), ..Default::default() };
+        let Some(before) = before.or((vote.epoch == Epoch(1)).then_some(first)) else { return Ok(()) };
         let has_proof = |at: &Node| {
             let proof = stored::log_proof(&at.store).map(|proof| (proof.term, proof.point.position));
             !self.watch.liars.contains(&at.id)

@@ -24,6 +24,7 @@ mod pacing;
 mod planted;
 mod progress;
 mod prune;
+mod restart;
 mod routes;
 mod scenarios;
 mod seats;

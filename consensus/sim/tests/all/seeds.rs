@@ -19,6 +19,37 @@ fn three_hundred_seeds_with_small_limits_pass() {
     small_seeds_pass(300);
 }
 
+#[test]
+fn twelve_seeds_with_a_restart_pass() {
+    sweep_from_zero(12, Options { seconds: 10, restart: true, ..Options::default() });
+}
+
+/// A late replica has a certificate for an entry before its newest cut, and its peers' answers hold one entry each.
+#[test]
+fn a_replica_does_not_keep_asking_for_an_entry_that_its_cut_has_passed() {
+    let outcome = simulate(117, Options { seconds: 12, restart: true, ..Options::default() });
+    assert_eq!(outcome.verdict, Verdict::Passed);
+}
+
+#[test]
+#[ignore = "slow: scripts/test networks"]
+fn two_hundred_seeds_with_a_restart_pass() {
+    let restart = Options { seconds: 15, restart: true, ..Options::default() };
+    let totals = sweep_from_zero(120, restart);
+    for kind in [
+        "",
+        " without some stores",
+        " that splits shards",
+        " that makes payments",
+        " that runs operations",
+        " with waiting messages",
+    ] {
+        assert!(totals.faults.contains_key(format!("restart{kind}").as_str()), "no seed has a restart{kind}");
+    }
+    sweep_from_zero(70, Options { small: true, ..restart });
+    sweep_from_zero(10, Options { routed: true, ..restart });
+}
+
 fn small_seeds_pass(count: u64) {
     let totals = sweep_from_zero(count, Options { small: true, ..Options::default() });
     assert!(totals.committees.keys().eq(&[3, 4, 9]), "{:?}", totals.committees);

@@ -63,9 +63,13 @@ pub struct Seat {
     pub approves: Vec<Change>,
     /// The kinds of evidence that this node has against the seat, under any of its keys.
     pub evidence: Vec<String>,
-    /// The epoch of its newest report, if this node has seen one under this committee since its start. Followers see none.
+    /// Whether it has signed within the last 10 seconds, or five epochs if those are longer. Absent at a follower, which cannot tell.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub reported: Option<Decimal<u64>>,
+    pub signs: Option<bool>,
+    /// Milliseconds since this node last got a report that the seat has signed. Absent if it has got none under this committee since its
+    /// start. A seat signs once an epoch, and repeats that while its shard lacks a quorum.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub silent_ms: Option<Decimal<u64>>,
 }
 
 /// An approval of this node's operator.

@@ -20,7 +20,8 @@ interface Seat {
   operator?: string;
   key: string;
   since: string;
-  reported?: string;
+  signs?: boolean;
+  silent_ms?: string;
   approves: Change[];
   evidence: string[];
 }
@@ -41,13 +42,20 @@ function ChangeText({ of: { replica, key, rules, budgets } }: { of: Change }) {
   return <>{budgets ? budgetsText(budgets) : `rules ${rules}`}</>;
 }
 
+/** Whether a seat has signed lately. A follower cannot tell. */
+function Signing({ of: { signs, silent_ms } }: { of: Seat }) {
+  if (signs === undefined) return <span class="quiet">unknown here</span>;
+  if (signs) return <>yes</>;
+  return <Badge tone="bad">{silent_ms ? `silent for ${Math.round(Number(silent_ms) / 1000)} s` : "no signature seen"}</Badge>;
+}
+
 const columnsOf = (info: NodeInfo): Column<Seat>[] => [
   { name: "Seat", cell: ({ replica, evidence }) => <div class="row">{replica}{replica === info.replica && <Badge tone="info">this node</Badge>}{evidence.map((kind) => <Offence kind={kind} />)}</div> },
   { name: "Operator", cell: ({ operator }) => (operator ? <Foreign text={operator} /> : <span class="quiet">not named</span>) },
   { name: "Key", cell: ({ key }) => <Id of={key} /> },
   { name: "Approves", cell: ({ approves }) => (approves.length > 0 ? approves.map((change) => <div><ChangeText of={change} /></div>) : <span class="quiet">no change</span>) },
   { name: "Since epoch", cell: ({ since }) => <Amount of={since} />, align: "right" },
-  { name: "Last report", cell: ({ reported }) => (reported ? <>epoch <Amount of={reported} /></> : <span class="quiet">none seen</span>), align: "right" },
+  { name: "Signs", cell: (seat) => <Signing of={seat} />, align: "right" },
 ];
 
 export function Seats({ info }: { info: NodeInfo }) {

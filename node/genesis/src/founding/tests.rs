@@ -70,7 +70,7 @@ impl Folder {
 fn the_network_follows_from_the_content_of_the_files_alone() {
     let (folder, other) = (Folder::new(), Folder::new());
     let founded = folder.build(&folder.description).unwrap();
-    let Founded { genesis, book } = &founded;
+    let Founded { genesis, book, .. } = &founded;
     assert_eq!((genesis.kind(), genesis.rules, genesis.faucets.len()), (NetworkKind::Test, Rules::OBJECTS, 1));
     assert!(genesis.limits.prices.is_some());
     book.check(genesis).unwrap();
@@ -101,7 +101,7 @@ fn a_pool_key_has_to_be_whole_and_strong_enough_for_an_open_network() {
     let folder = Folder::new();
     let (prover, solo) = smt_pool::Prover::solo(folder.dir.path()).unwrap();
     let with = |file: &std::path::Path| format!("{}pool_key = {:?}\n", folder.description, file.file_name().unwrap());
-    let (Founded { genesis, book }, without) =
+    let (Founded { genesis, book, .. }, without) =
         (folder.build(&with(&solo)).unwrap(), folder.build(&folder.description).unwrap());
     let (named, mut file) = (genesis.pool.unwrap(), smt_pool::KeyFile::read(&solo).unwrap());
     assert_eq!((named.program, named.proving_key.0), (smt_pool::program_hash(), file.hash()));

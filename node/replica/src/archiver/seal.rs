@@ -189,7 +189,10 @@ impl Sealer {
             Span { first: listing.checkpoints.last().map_or(1, |epoch| epoch.saturating_add(1)), ..listing.extent() };
         let age = Duration::from_millis(since.count().saturating_mul(self.folder.genesis().epoch_ms.into()));
         self.gap_since = self.folder.require(since).err().map(|_| self.gap_since.unwrap_or_else(Instant::now));
-        if age < MONTH && self.gap_since.is_none_or(|since| since.elapsed() < GAP_PATIENCE) {
+        // The genesis of a restarted network has no accounts from which balances could be replayed.
+        let has_base =
+            self.folder.genesis().predecessor.is_none() || !listing.checkpoints.is_empty() || since.count() == 0;
+        if has_base && age < MONTH && self.gap_since.is_none_or(|since| since.elapsed() < GAP_PATIENCE) {
             return Ok(());
         }
         let asked = self.handle.ask(move |replica, _| replica.ledger().accounts_at(Epoch(since.last)));

@@ -98,7 +98,7 @@ impl Identity {
             "# The secret key of peer {}. Whoever has it can impersonate this node, but cannot vote.\nversion = {VERSION}\nidentity = \"{}\"\n",
             identity.peer, *hex
         ));
-        match durable::create(&file, text.as_bytes()) {
+        match durable::create(&file, text.as_bytes()).and_then(|()| durable::give_to_owner(&file)) {
             Ok(()) => Ok(identity),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Err(IdentityError::Exists(file)),
             Err(source) => Err(failed("writing", &file, source)),

@@ -5,6 +5,7 @@
 
 use super::steps::Steps;
 use smt_api::schema::LISTED_MAX;
+use smt_base::latency::Latencies;
 use smt_types::{Digest, PaymentId};
 use std::collections::{HashMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -51,6 +52,8 @@ pub struct RecentPayments {
     timers: [HashMap<u64, Timer>; 2],
     newest: VecDeque<FinalPayment>,
     steps: Steps<PaymentStep>,
+    /// The times to `final` of all payments that were submitted here.
+    pub latencies: Latencies,
 }
 
 /// The beginning of an id. A payer who finds a collision only confuses the times of two own payments.
@@ -110,6 +113,7 @@ impl RecentPayments {
             let Timer::Running(arrived) = *timer else { continue };
             let final_us = micros(now.duration_since(arrived));
             *timer = Timer::Stopped { final_us };
+            self.latencies.record(now.duration_since(arrived));
             step.timed = step.timed.saturating_add(1);
             step.sum_us = step.sum_us.saturating_add(final_us);
             step.max_us = step.max_us.max(final_us);

@@ -102,6 +102,13 @@ impl FaucetService {
         }
     }
 
+    /// The balance of a faucet with its own key, and what it may pay in a day. It is `None` if the core does not answer within a second.
+    pub(crate) async fn funds(&self) -> Option<(u64, u64)> {
+        let purse = self.purse().ok().filter(|purse| !purse.is_development())?;
+        let cut = tokio::time::timeout(Duration::from_secs(1), self.account(purse)).await.ok()?.ok()?;
+        Some((cut.balance.0, purse.allowance.daily))
+    }
+
     fn purse(&self) -> Result<&Purse, RpcError> {
         match &self.faucet {
             Faucet::None { url } => Err(no_faucet(url.as_deref())),

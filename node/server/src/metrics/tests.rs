@@ -32,6 +32,7 @@ fn values_carry_their_labels_and_what_is_unknown_is_left_out() {
         "smt_payments_refused_total{kind=\"overloaded\"} 2.0",
         "smt_peer_connected{replica=\"0.1/2\"} 1.0",
         "smt_epoch 0.0",
+        "smt_store_sync_seconds_bucket{le=\"+Inf\"} 0",
         "smt_readiness{state=\"ready\"} 0.0",
         "# EOF",
     ] {

@@ -53,6 +53,9 @@ impl Lookup {
         self.accounts.check_histories()?;
         match (tokio::task::block_in_place(|| self.voided_in(&first)), self.accounts.first_in_store()) {
             (Some(epoch), _) => Ok(PayerReceipts { void: Some(self.prove_slot(first, epoch).await?), ..page }),
+            (None, Epoch(0)) if self.node.view.genesis.predecessor.is_some() => {
+                Err(node::pruned(&format!("{text}, which may be from before the network's restart"), Epoch(0)))
+            }
             (None, Epoch(0)) => Err(RpcError::new(ErrorKind::NotYet, text)),
             (None, first_kept) => Err(node::pruned(&text, first_kept)),
         }

@@ -1,5 +1,6 @@
 //! Derives a node's health from its state, with every reason why it is not ready.
 
+use super::signing::Signing;
 use crate::freshness::Behind;
 use crate::tasks::disk::DISK_FREE_BYTES_MIN;
 use smt_api::backend::Health;
@@ -26,6 +27,8 @@ pub(crate) struct Signs {
     pub(crate) behind: Option<Behind>,
     /// Number of connected replicas of the committee, including this one.
     pub(crate) reachable: usize,
+    /// When each seat of the committee has last signed.
+    pub(crate) seats: Vec<Signing>,
     pub(crate) quorum: usize,
     /// Whether it is a follower, without a vote.
     pub(crate) follows: bool,
@@ -36,6 +39,11 @@ impl Signs {
     /// Time since the core's thread last updated its gauges.
     pub(crate) fn silence_us(&self) -> u64 {
         self.now_us.saturating_sub(self.pulse.beat_us)
+    }
+
+    /// The number of seats that have signed lately.
+    pub(crate) fn signing(&self) -> usize {
+        self.seats.iter().filter(|seat| seat.signs).count()
     }
 
     /// All problems, the worst first; the worst determines the state.
@@ -75,6 +83,12 @@ impl Signs {
         note(Readiness::Impaired, (!live).then(why));
         note(Readiness::Impaired, status.paused.clone());
         let is_stuck = matches!(self.behind, Some(Behind::NoCuts { .. }));
+        let signing = self.signing();
+        let lacks_signers = is_stuck && !self.follows && !few && signing < quorum;
+        note(
+            Readiness::NoQuorum,
+            lacks_signers.then(|| format!("only {signing} of the {quorum} needed seats still sign")),
+        );
         let state = if is_stuck { Readiness::Impaired } else { Readiness::CatchingUp };
         note(state, self.behind.map(|why| format!("reads are refused: {why}")));
         // Only reported, because this node still accepts payments. One shard must not be able to stop the others.
@@ -105,6 +119,19 @@ mod tests {
         ClockStatus { is_confirmed, ahead_us: Some(ahead_us) }
     }
 
+    fn seat(index: u8) -> smt_types::message::NodeId {
+        smt_types::message::NodeId { shard: smt_types::ShardAddress::ROOT, replica: smt_types::ReplicaIndex(index) }
+    }
+
+    #[test]
+    fn a_shard_whose_seats_are_connected_but_do_not_sign_has_no_quorum() {
+        let mut signs = Signs { behind: Some(Behind::NoCuts { seconds: 30 }), ..good() };
+        signs.seats.iter_mut().skip(1).for_each(|seat| seat.signs = false);
+        let health = signs.health();
+        assert_eq!(health.readiness, Readiness::NoQuorum);
+        assert_eq!(health.reasons[0], "only 1 of the 2 needed seats still sign");
+    }
+
     fn good() -> Signs {
         let now_us = 100_000_000;
         Signs {
@@ -114,6 +141,7 @@ mod tests {
             time_ahead_us: 0,
             behind: None,
             reachable: 3,
+            seats: (0..3).map(|index| Signing { seat: seat(index), silent_us: Some(0), signs: true }).collect(),
             quorum: 2,
             follows: false,
             disk_free_bytes: Some(1 << 40),

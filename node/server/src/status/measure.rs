@@ -26,6 +26,8 @@ pub(crate) async fn measure(node: &Node, signs: Signs) -> Sample {
         cut_age_s: seconds(signs.pulse.idle_us()),
         time_ahead_s: seconds(signs.time_ahead_us),
         committee: (signs.reachable, signs.quorum),
+        seats: signs.seats,
+        payment_latencies: node.handle.events.recent.payments().latencies,
         status: signs.status,
         pulse: signs.pulse,
         core,

@@ -1,5 +1,6 @@
 //! Reports the seats of this node's shard, their pending changes, and the evidence against them.
 
+use super::signing;
 use crate::node::{Node, store_error};
 use smt_api::error::RpcError;
 use smt_api::schema::{self, Change, OwnApproval, Seat, SeatCandidate, Seats};
@@ -51,6 +52,10 @@ impl Committee {
             }
         });
         let (mut seats, evidence) = (asked.await?, self.get_evidence(schema::Empty {}).await?.records);
+        for (seat, signing) in seats.seats.iter_mut().zip(signing::of_seats(&self.node)) {
+            seat.signs = Some(signing.signs);
+            seat.silent_ms = signing.silent_us.map(|silent_us| Decimal(silent_us / 1_000));
+        }
         for seat in &mut seats.seats {
             let node = NodeId { replica: ReplicaIndex(seat.replica), ..self.node.id() };
             seat.operator = self.node.view.about.operators.get(&node).filter(|_| seat.former.is_empty()).cloned();
@@ -101,7 +106,8 @@ fn seat(replica: &Replica<ShardLedger>, index: ReplicaIndex, keys: &ReplicaKeys)
         former,
         approves: report.iter().flat_map(|(_, approvals)| approvals).map(change).collect(),
         evidence: Vec::new(),
-        reported: report.map(|(epoch, _)| Decimal(epoch.0)),
+        signs: None,
+        silent_ms: None,
     }
 }
 

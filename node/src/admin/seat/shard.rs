@@ -28,6 +28,16 @@ fn name_of(change: &Change) -> Option<Name> {
     change.key.map(|key| Name::Seat(print(key))).or(rules.map(Name::Rules)).or(budgets.map(Name::Budgets))
 }
 
+/// Says whether a seat still signs.
+pub(in crate::admin) fn signing(seat: &Seat) -> String {
+    match (seat.signs, seat.silent_ms) {
+        (None, _) => "a follower does not see who signs".to_owned(),
+        (Some(true), _) => "votes".to_owned(),
+        (Some(false), Some(silent_ms)) => format!("silent for {}", duration(Duration::from_millis(silent_ms.0))),
+        (Some(false), None) => "no signature seen".to_owned(),
+    }
+}
+
 pub(super) fn is_named(change: &Change, name: Name) -> bool {
     name_of(change) == Some(name)
 }
@@ -55,9 +65,10 @@ impl Shard {
         self.seats.approvals.iter().find(|approval| is_named(&approval.change, name))
     }
 
-    /// Epochs since a seat's newest report.
-    pub(super) fn silence(&self, replica: u8) -> Option<u64> {
-        Some(self.seats.epoch.0.saturating_sub(self.seat(replica)?.reported?.0))
+    /// Whether a seat has signed within the time of so many epochs.
+    pub(super) fn has_signed_within(&self, replica: u8, epochs: u64) -> bool {
+        let silent_ms = self.seat(replica).and_then(|seat| seat.silent_ms);
+        silent_ms.is_some_and(|silent_ms| silent_ms.0 <= epochs.saturating_mul(self.info.epoch_ms.into()))
     }
 
     /// Whether a change is announced or made.
@@ -177,9 +188,9 @@ impl Shard {
         let newest = seats.iter().find(|seat| since.0 > 0 && seat.since == *since && self.own().is_some());
         let outcome = newest.map(|seat| {
             let (place, key) = (self.place(seat.replica), print(seat.key));
-            match seat.reported {
+            match seat.silent_ms {
                 Some(_) => format!("done: seat {place} votes with key {key}. Destroy its old key and all copies.\n"),
-                None => format!("not done yet: seat {place} has key {key}, but has not reported with it.\n"),
+                None => format!("not done yet: seat {place} has key {key}, but has not signed with it.\n"),
             }
         });
         let open = open.into_iter().map(|(name, replica)| self.progress(name, replica));
@@ -193,18 +204,9 @@ impl Shard {
     fn table(&self) -> String {
         let Seats { shard, epoch, since, rules, budgets, seats, .. } = &self.seats;
         let row = |seat: &Seat| {
-            let report = match self.silence(seat.replica) {
-                None if self.own().is_none() => "a follower sees no reports".to_owned(),
-                None => "no report seen".to_owned(),
-                Some(0..=2) => "votes".to_owned(),
-                Some(epochs) => {
-                    let time = Duration::from_millis(epochs.saturating_mul(self.info.epoch_ms.into()));
-                    format!("last report {epochs} epochs ago ({})", duration(time))
-                }
-            };
             let own = (seat.replica == self.info.replica).then(|| "your node".to_owned());
             let evidence = (!seat.evidence.is_empty()).then(|| format!("evidence: {}", seat.evidence.join(", ")));
-            let notes: Vec<String> = [Some(report), own, evidence].into_iter().flatten().collect();
+            let notes: Vec<String> = [Some(signing(seat)), own, evidence].into_iter().flatten().collect();
             [format!("seat {}", self.place(seat.replica)), format!("key {}", print(seat.key)), notes.join("; ")]
         };
         let rows = columns(&seats.iter().map(row).collect::<Vec<_>>());

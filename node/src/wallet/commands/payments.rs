@@ -1,6 +1,6 @@
 //! Sending, signing and submitting payments.
 
-use super::{Context, network_of, payee_of, payer_seed, read_input, signing_seed};
+use super::{Context, network_of, payee_of, payer_seed, read_input, signing_seed, silence};
 use crate::wallet::cli::{Send, Sign, Submit, Sum, Until, Wait, What};
 use serde_json::json;
 use smt_api::error::ErrorKind;
@@ -84,6 +84,7 @@ pub(super) fn send(context: &Context, flags: &Send) -> Result<Report, Failure> {
     let seed = payer_seed(context, &flags.payer)?;
     let key = SecretKey::from_seed(*seed.as_bytes());
     let sender = Sender::new(&context.remote, &network, key.public().address()).telling(on_resend);
+    silence::warn(&network, &context.remote, &key.public().address(), &payee);
     let keyed = flags.once.idempotency_key.as_deref().map(|key| sender.journal.by_key(key)).transpose();
     let earlier = keyed.map_err(IntoFailure::into_failure)?.flatten();
     let amount = match (flags.what.amount, &earlier) {
@@ -113,6 +114,7 @@ pub(crate) fn pay(
     timeout: Duration,
 ) -> Result<(Report, Vec<u8>), Failure> {
     let sender = Sender::new(remote, network, key.public().address()).telling(on_resend);
+    silence::warn(network, remote, &key.public().address(), &request.payee);
     let is_new = |name: &&str| !sender.journal.by_key(name).is_ok_and(|earlier| earlier.is_some());
     let reserve = |name| smt_private::reserve_key(network, &Seed::new(*key.seed()), name, timeout);
     let _reservation = request.idempotency_key.as_deref().filter(is_new).map(reserve).transpose()?;
@@ -133,6 +135,7 @@ pub(super) fn submit(context: &Context, flags: &Submit) -> Result<Report, Failur
     }
     let sender = Sender::new(&context.remote, &network, signed.payment.payer.address());
     let patience = patience(&flags.until, &signed.payment.payee);
+    silence::warn(&network, &context.remote, &signed.payment.payer.address(), &signed.payment.payee);
     let sent = sender.submit(&signed, patience);
     told(&sender, sent.and_then(|sent| until_proven(context, &flags.until, patience, sent)))
 }

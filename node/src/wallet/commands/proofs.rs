@@ -1,5 +1,6 @@
 //! Receipts, the genesis, and forgetting a network.
 
+use super::restarted;
 use super::{Context, account_of, cbor_text, memo_text, read_input, write_out};
 use crate::wallet::cli::{FetchGenesis, FetchReceipt, Forget, VerifyReceipt};
 use serde_json::{Value, json};
@@ -93,11 +94,18 @@ pub fn verify(flags: &VerifyReceipt) -> Result<Report, Failure> {
                 "give --genesis FILE, which `smt-node wallet genesis --out FILE` fetches from any node",
             )?),
         };
-    if HistoryReceipt::is_one(&bytes) {
-        return Ok(verified_record(&network, &bytes)?.0);
+    match restarted::origin_of(&bytes, &network, flags)? {
+        Some(origin) => origin.judge(verify_on(&origin.network, &bytes)?, flags),
+        None => verify_on(&network, &bytes),
     }
-    let (_, shown) = network.verify(&bytes).map_err(IntoFailure::into_failure)?;
-    Ok(verified(network.genesis(), network.hash(), &shown, &bytes))
+}
+
+fn verify_on(network: &smt_client::Network, bytes: &[u8]) -> Result<Report, Failure> {
+    if HistoryReceipt::is_one(bytes) {
+        return Ok(verified_record(network, bytes)?.0);
+    }
+    let (_, shown) = network.verify(bytes).map_err(IntoFailure::into_failure)?;
+    Ok(verified(network.genesis(), network.hash(), &shown, bytes))
 }
 
 pub(super) fn verified(genesis: &Genesis, hash: Digest, shown: &FinalPayment, bytes: &[u8]) -> Report {

@@ -175,7 +175,14 @@ impl Search<'_> {
     async fn fetch(&mut self, limit: u64) -> Result<()> {
         let (sender, mut seq) = (self.sender, self.reached);
         let query = Query::PayerReceipts(sender.show(&self.payer), Seq(seq), limit);
-        let reply = sender.endpoint.ask(query).await.map_err(SendError::Call)?;
+        let reply = match sender.endpoint.ask(query).await {
+            // No node has the payments from before a restart, so the search ends at the newest one that this device has signed.
+            Err(error) if error.is(&["pruned"]) && self.was_signed_before_restart(Seq(seq - 1))? => {
+                self.searched.spans.insert(0, Span { end: seq, epoch: 0, nonce: None });
+                return Ok(());
+            }
+            reply => reply.map_err(SendError::Call)?,
+        };
         for text in list(&reply, "receipts", limit as usize).map_err(SendError::Call)? {
             let receipt = text.as_str().and_then(|text| hex::decode(text).ok()).unwrap_or_default();
             let (_, shown) = sender.network.verify(&receipt).map_err(unproven)?;
@@ -197,6 +204,11 @@ impl Search<'_> {
             self.searched.spans.insert(seq - 1, Span { end: seq, epoch: u64::MAX, nonce: None });
         }
         Ok(())
+    }
+
+    fn was_signed_before_restart(&self, seq: Seq) -> Result<bool> {
+        let Sender { journal, network, .. } = self.sender;
+        journal.ancestors(network.genesis()).iter().try_fold(false, |found, old| Ok(found || old.entry(seq)?.is_some()))
     }
 
     fn failed(&self, cause: String) -> SendError {

@@ -1,0 +1,58 @@
+//! A shard's accounts and objects as plain lists. In this form they leave a stopped network, and enter the one that continues it.
+
+use crate::account::Account;
+use crate::error::LedgerError;
+use crate::ledger::ShardLedger;
+use crate::objects::StateEntry;
+use borsh::{BorshDeserialize, BorshSerialize};
+use smt_types::codec::ascends;
+use smt_types::genesis::StartState;
+use smt_types::{Address, Genesis, ShardAddress};
+
+/// All accounts and objects of a shard.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Contents {
+    /// The accounts, ascending by address.
+    pub accounts: Vec<(Address, Account)>,
+    /// The rows of all objects, ascending by key.
+    pub rows: Vec<StateEntry>,
+}
+
+impl ShardLedger {
+    /// A copy of all accounts and objects. Call it only before any entry of the log has run beyond the newest cut.
+    #[must_use]
+    pub fn contents(&self) -> Contents {
+        let mut accounts = self.accounts.unordered().to_vec();
+        accounts.sort_unstable_by_key(|(address, _)| *address);
+        Contents { accounts, rows: self.live_objects().all().map(|(key, value)| (key, value.to_vec())).collect() }
+    }
+
+    /// A ledger at epoch 0 with these contents, whose log begins after `position`. The caller compares [`ShardLedger::start_state`] with
+    /// what it expects. Cost: some microseconds for each account and row, and compiling all programs.
+    ///
+    /// # Errors
+    /// [`LedgerError`] if the contents are out of order, or belong to another shard.
+    pub fn from_contents(
+        genesis: &Genesis,
+        shard: ShardAddress,
+        Contents { accounts, rows }: Contents,
+        position: u64,
+    ) -> Result<ShardLedger, LedgerError> {
+        if !ascends(&accounts, |(address, _)| *address) || !rows.is_sorted_by(|(one, _), (next, _)| one < next) {
+            return Err(LedgerError::Record { kind: "state", source: None });
+        }
+        ShardLedger::at_start(shard, genesis, accounts, rows.into_iter().collect(), position)
+    }
+
+    /// What a genesis has to say about a shard that starts with this ledger.
+    #[must_use]
+    pub fn start_state(&self) -> StartState {
+        let parts = self.parts();
+        StartState {
+            accounts: parts.accounts,
+            supply: parts.supply,
+            objects: parts.objects,
+            position: parts.log.position,
+        }
+    }
+}

@@ -1,0 +1,182 @@
+//! The accounts of the whole network during the last cut.
+//!
+//! Shards no longer wait for each other, so every credit reaches its payee at once. Balances are signed, because a payment that another shard
+//! has credited must be debited even if the money that funded it is lost.
+
+use crate::report::Reason;
+use smt_ledger::Account;
+use smt_types::credit::{Content, Credit};
+use smt_types::{Address, Amount, Genesis, PaymentId, Seq, Slot};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+/// How much speaks for a payment. Of two payments at one seq, the one with the stronger claim is made.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Claim {
+    /// A quorum has voted for it.
+    Certified,
+    /// It has a receipt, or was in a lost cut.
+    Final,
+    /// Its payee's shard has credited it.
+    Credited,
+}
+
+/// A balance in base units, and the next seq.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Position {
+    pub(crate) balance: i128,
+    pub(crate) next_seq: Seq,
+}
+
+/// The accounts, and the payments that the last cut may make.
+pub(crate) struct Books<'a> {
+    genesis: &'a Genesis,
+    pub(crate) accounts: BTreeMap<Address, Position>,
+    /// The credits that their payees have already, and that must not be delivered again.
+    early: BTreeMap<PaymentId, Vec<Credit>>,
+    candidates: BTreeMap<Slot, BTreeMap<PaymentId, (Claim, Credit)>>,
+    /// The messages and replies that have been credited to objects, in order.
+    pub(crate) brought: Vec<Credit>,
+    /// The payments that have been made.
+    pub(crate) made: Vec<Credit>,
+    /// The seqs that were passed without their payments.
+    pub(crate) skipped: Vec<(Address, Range<u64>)>,
+}
+
+impl<'a> Books<'a> {
+    pub(crate) fn new(genesis: &'a Genesis, early: Vec<Credit>) -> Books<'a> {
+        let mut by_id: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        early.into_iter().for_each(|credit| by_id.entry(credit.payment).or_default().push(credit));
+        let (accounts, candidates, brought, made, skipped) = Default::default();
+        Books { genesis, accounts, early: by_id, candidates, brought, made, skipped }
+    }
+
+    /// Adds the accounts of a base state.
+    pub(crate) fn open(&mut self, accounts: &[(Address, Account)]) {
+        let position = |account: &Account| Position { balance: account.balance.0.into(), next_seq: account.next_seq };
+        self.accounts.extend(accounts.iter().map(|(address, account)| (*address, position(account))));
+    }
+
+    pub(crate) fn position(&self, address: &Address) -> Position {
+        self.accounts.get(address).copied().unwrap_or_default()
+    }
+
+    /// Changes a balance. Like a cut, it opens no account for an amount of 0.
+    pub(crate) fn add(&mut self, address: Address, amount: i128) {
+        if amount != 0 {
+            let balance = &mut self.accounts.entry(address).or_default().balance;
+            *balance = balance.saturating_add(amount);
+        }
+    }
+
+    fn take(&mut self, address: Address, amount: Amount) {
+        self.add(address, i128::from(amount.0).saturating_neg());
+    }
+
+    /// Moves a fee to the fee account of its payer's old shard.
+    pub(crate) fn charge(&mut self, payer: Address, fee: Amount) {
+        if let Some(collector) = self.genesis.fee_account(payer.shard(self.genesis.level)) {
+            self.take(payer, fee);
+            self.add(collector, fee.0.into());
+        }
+    }
+
+    /// Debits a credit and its fee, and delivers it.
+    pub(crate) fn send(&mut self, credit: Credit) {
+        self.take(credit.payer, credit.amount);
+        self.charge(credit.payer, credit.fee(self.genesis.limits.fee()));
+        self.deliver(credit);
+    }
+
+    /// Credits the payee, unless its shard has done so already.
+    pub(crate) fn deliver(&mut self, credit: Credit) {
+        if self.take_early(&credit.payment, |early| *early == credit).is_none() {
+            self.add(credit.payee, credit.amount.0.into());
+            self.brought.extend(Some(credit).filter(|credit| credit.payee.is_object()));
+        }
+    }
+
+    fn take_early(&mut self, id: &PaymentId, is_it: impl Fn(&Credit) -> bool) -> Option<Credit> {
+        let credits = self.early.get_mut(id)?;
+        credits.iter().position(is_it).map(|index| credits.remove(index))
+    }
+
+    /// The credits that payees have, and that nobody has been debited for.
+    pub(crate) fn uncovered(&self) -> impl Iterator<Item = &Credit> {
+        self.early.values().flatten()
+    }
+
+    /// Whether the sender of a waiting message has got its refusal from a lost cut. Then this takes the money back from the receiver.
+    pub(crate) fn is_refused(&mut self, message: &Credit) -> bool {
+        let is_refusal =
+            |reply: &Credit| matches!(reply.content, Content::Refusal(..)) && reply.amount == message.amount;
+        let refusal = self.take_early(&message.payment.reply(), is_refusal);
+        refusal.inspect(|refusal| self.take(refusal.payer, refusal.amount)).is_some()
+    }
+
+    /// Proposes a key's payment for the last cut. Returns `false` if its seq has been passed already.
+    pub(crate) fn propose(&mut self, payment: Credit, claim: Claim) -> bool {
+        let is_open = payment.seq >= self.position(&payment.payer).next_seq;
+        if is_open {
+            let rivals = self.candidates.entry(Slot { payer: payment.payer, seq: payment.seq }).or_default();
+            let (known, _) = rivals.entry(payment.payment).or_insert((claim, payment));
+            *known = claim.max(*known);
+        }
+        is_open
+    }
+
+    /// Makes all proposed payments that continue their payers' seqs and are funded, and then all that have been credited. Returns the others,
+    /// each with the reason.
+    pub(crate) fn make_payments(&mut self) -> Vec<(Credit, Reason)> {
+        self.make_funded(self.candidates.keys().map(|slot| slot.payer).collect());
+        let slots: Vec<Slot> = self.candidates.keys().copied().collect();
+        for slot in slots {
+            let next = self.position(&slot.payer).next_seq;
+            if let Some((Claim::Credited, payment)) = self.winner(&slot).filter(|_| slot.seq >= next) {
+                self.skipped.extend((next < slot.seq).then_some((slot.payer, next.0..slot.seq.0)));
+                self.make(payment);
+                self.make_funded(BTreeSet::from([slot.payer]));
+            }
+        }
+        let mut left_out = Vec::new();
+        for (slot, rivals) in &self.candidates {
+            let reason = match slot.seq.cmp(&self.position(&slot.payer).next_seq) {
+                std::cmp::Ordering::Less => Reason::SeqTaken,
+                std::cmp::Ordering::Greater => Reason::EarlierMissing,
+                std::cmp::Ordering::Equal if self.winner(slot).is_none() => Reason::Contested,
+                std::cmp::Ordering::Equal => Reason::Unfunded,
+            };
+            left_out.extend(rivals.values().map(|(_, payment)| (payment.clone(), reason)));
+        }
+        left_out
+    }
+
+    /// Makes the next payments of these payers while they are funded, and then those that they have funded in turn.
+    fn make_funded(&mut self, mut payers: BTreeSet<Address>) {
+        while let Some(payer) = payers.pop_first() {
+            let Position { balance, next_seq } = self.position(&payer);
+            let Some((_, payment)) = self.winner(&Slot { payer, seq: next_seq }) else { continue };
+            if balance >= i128::from(payment.amount.0).saturating_add(self.genesis.limits.fee().0.into()) {
+                payers.extend(
+                    [payer, payment.payee].into_iter().chain(self.genesis.fee_account(payer.shard(self.genesis.level))),
+                );
+                self.make(payment);
+            }
+        }
+    }
+
+    /// The payment with the strongest claim to a slot. There is none if two are equal, which takes a fork.
+    fn winner(&self, slot: &Slot) -> Option<(Claim, Credit)> {
+        let rivals = self.candidates.get(slot)?;
+        let strongest = rivals.values().map(|(claim, _)| *claim).max()?;
+        let mut winners = rivals.values().filter(|(claim, _)| *claim == strongest);
+        winners.next().filter(|_| winners.next().is_none()).cloned()
+    }
+
+    fn make(&mut self, payment: Credit) {
+        self.candidates.entry(Slot { payer: payment.payer, seq: payment.seq }).or_default().remove(&payment.payment);
+        self.accounts.entry(payment.payer).or_default().next_seq = Seq(payment.seq.0.saturating_add(1));
+        self.made.push(payment.clone());
+        self.send(payment);
+    }
+}

@@ -1,0 +1,65 @@
+//! Why a network cannot be continued.
+
+use smt_ledger::LedgerError;
+use smt_ledger::objects::TooMuchGas;
+use smt_types::receipt::ReceiptError;
+use smt_types::{Digest, Epoch, ShardAddress};
+
+/// Why a network cannot be continued. Each message says what the operators can do about it.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum RestartError {
+    /// A store lacks a record that every store has.
+    #[error("the store is damaged: it lacks the header of its newest cut, which is that of epoch {0}")]
+    Store(Epoch),
+    /// An export contradicts itself or the genesis.
+    #[error("the export {name} is damaged or forged, so leave it out: {why}")]
+    Export {
+        /// The name of its file.
+        name: String,
+        /// What is wrong with it.
+        why: String,
+    },
+    /// A receipt does not verify.
+    #[error("the receipt {0} is invalid")]
+    Receipt(String, #[source] ReceiptError),
+    /// A shard has no export.
+    #[error(
+        "there is no export of shard {0}. The store of any replica or follower will do, and so will one that `smt-node snapshot import` \
+         has made from a backup"
+    )]
+    NoExport(ShardAddress),
+    /// The exports leave doubt about the state of some shards. The text has a paragraph for each.
+    #[error(
+        "the exports leave doubt about where these shards have ended:{0}\nAdd more exports if there are any. Otherwise choose the header \
+         from which each of these shards goes on, and list them as `headers = [\"HEADER\"]` in the table [restart]"
+    )]
+    Undecided(String),
+    /// A chosen header belongs to no export, or is the second one of its shard.
+    #[error("restart.headers names {0}, but it must name the header of an export, and at most one for each shard")]
+    Header(Digest),
+    /// Money does not add up. The text lists the discrepancies.
+    #[error(
+        "the exports do not explain all money:{discrepancies}\nMore exports or receipts may explain it, and so may exports that are made with \
+         --all-credits. Otherwise decide who bears it: add `adjustments = {{ ADDRESS = AMOUNT }}` to the table [restart], with amounts that \
+         add up to {missing}"
+    )]
+    Unsettled {
+        /// One line for each.
+        discrepancies: String,
+        /// The old supply less the sum of all balances.
+        missing: i128,
+    },
+    /// The balance of an account would be impossible.
+    #[error("the account {0} would have a balance of {1}: correct restart.adjustments")]
+    Balance(String, i128),
+    /// The new network differs from the old one in a way that is not possible.
+    #[error("the new network cannot continue the old one: {0}")]
+    Successor(String),
+    /// The gas does not fit at the new fee.
+    #[error(transparent)]
+    Gas(#[from] TooMuchGas),
+    /// A ledger cannot be read or built.
+    #[error(transparent)]
+    Ledger(#[from] LedgerError),
+}

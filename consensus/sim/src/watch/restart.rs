@@ -1,0 +1,151 @@
+//! Invariant 36: a new genesis keeps all money and all that was final, and repeats nothing.
+//!
+//! If the newest cut of every shard has survived, the plain ledger makes the last cut too, and all accounts have to agree. If stores are
+//! lost, the accounts have to follow from the payments that still count. Then a new watch begins with the start states.
+
+use super::{Broken, Check, Watch};
+use crate::hold;
+use crate::shape::Shape;
+use smt_consensus::Ledger as _;
+use smt_ledger::ShardLedger;
+use smt_ledger::objects::registry_of;
+use smt_restart::{LastCut, Report};
+use smt_types::LogPoint;
+use smt_types::{Address, Canonical as _, Digest, Payment, PaymentId, ShardAddress};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// The invariant's name.
+pub const NAME: &str = "36 a restart keeps what was final";
+
+/// The balances and next seqs of accounts.
+type Accounts = BTreeMap<Address, (i128, u64)>;
+
+impl Watch {
+    /// The payments that a last cut has made, in its order.
+    fn made(&self, report: &Report) -> Result<Vec<Payment>, Broken> {
+        let signed = |id: &String| self.payments.get(&PaymentId(Digest(hex(id)))).map(|signed| signed.payment.clone());
+        report
+            .payments
+            .iter()
+            .map(|made| signed(&made.id).ok_or_else(|| (NAME, format!("nobody has signed {made:?}"))))
+            .collect()
+    }
+
+    /// Whether a payment is in a cut that the restart has kept.
+    fn is_kept(&self, payment: &Payment, report: &Report) -> bool {
+        let shard = payment.payer.address().shard(self.shape.level);
+        self.model.joined.get(&payment.id()).is_some_and(|epoch| epoch.0 <= report.shards[shard.index() as usize].epoch)
+    }
+
+    /// Every final payment counts, unless the report has a doubt about some shard. Another shard may have lost the money that funded it.
+    pub(crate) fn keeps_finals(&self, report: &Report) -> Check {
+        let made: BTreeSet<PaymentId> = self.made(report)?.iter().map(Payment::id).collect();
+        hold!(NAME, made.len() == report.payments.len(), "the last cut makes a payment twice");
+        let has_doubt = report.shards.iter().any(|end| end.doubt.is_some());
+        for (id, signed) in &self.payments {
+            let is_kept = self.is_kept(&signed.payment, report);
+            hold!(NAME, !(is_kept && made.contains(id)), "the last cut repeats {id}");
+            hold!(
+                NAME,
+                has_doubt || is_kept || made.contains(id) || !self.finals.contains(id),
+                "{id} was final, and is lost"
+            );
+        }
+        hold!(
+            NAME,
+            has_doubt || report.discrepancies.is_empty(),
+            "no store is missing, and yet: {:?}",
+            report.discrepancies
+        );
+        Ok(())
+    }
+
+    /// The accounts of a network without objects, from its genesis and the payments that count. It leaves the seqs at 0.
+    pub(crate) fn replayed(&self, report: &Report) -> Result<Accounts, Broken> {
+        let genesis = &self.shape.genesis;
+        let mut accounts: Accounts =
+            genesis.accounts.iter().map(|(address, amount)| (*address, (amount.0.into(), 0))).collect();
+        let kept = self.payments.values().map(|signed| &signed.payment).filter(|payment| self.is_kept(payment, report));
+        for payment in kept.chain(&self.made(report)?) {
+            let (payer, amount) = (payment.payer.address(), i128::from(payment.amount.0));
+            let fees = genesis
+                .fee_account(payer.shard(genesis.level))
+                .map(|collector| (collector, genesis.limits.fee().0.into()));
+            for (payee, amount) in fees.into_iter().chain([(payment.payee, amount)]) {
+                accounts.entry(payer).or_default().0 -= amount;
+                accounts.entry(payee).or_default().0 += amount;
+            }
+        }
+        Ok(accounts)
+    }
+
+    /// Makes the last cut in the plain ledger, and returns its accounts. `bases` has the ledger of each shard at its newest cut.
+    pub(crate) fn last_cut(&mut self, cut: &LastCut, bases: Vec<ShardLedger>) -> Result<Accounts, Broken> {
+        let mut gas_fees = Vec::new();
+        for base in bases {
+            let (shard, entries) = (base.shard(), cut.entries.iter().filter(|(shard, _)| *shard == base.shard()));
+            let entries: Vec<_> = entries.map(|(_, entry)| Arc::new(entry.clone())).collect();
+            let last = entries.last().map(|entry| &entry.signed.header);
+            let end =
+                last.map_or(base.parts().log, |header| LogPoint { position: header.position, entry: header.digest() });
+            let (mut copy, mut executed) = (base.clone(), Vec::new());
+            for entry in &entries {
+                let (done, changes) = copy.lend_objects().run(std::slice::from_ref(entry));
+                copy.return_objects(changes);
+                executed.extend(done);
+            }
+            for ran in executed.iter().flat_map(|executed| &executed.ran) {
+                let node = self.shape.network.seats(shard).next().unwrap();
+                self.outcome(node, &ran.id.0.0, &(ran.ordinal, ran.outcome.clone()).to_bytes())?;
+                self.model.objects.ran((shard, ran.ordinal), ran.outcome.is_ok(), ran.notes.clone())?;
+            }
+            self.gas.runs_entries(&base, &entries.into_iter().zip(executed).collect::<Vec<_>>())?;
+            gas_fees.push((shard, self.gas.cut_at(shard, end)? as i128));
+            self.gas.end_at(shard, end);
+        }
+        let made = self.made(&cut.report)?;
+        self.model.last_cut(&made.iter().collect::<Vec<_>>(), &gas_fees)?;
+        self.model.objects.are_kept(&cut.waiting)?;
+        Ok(self
+            .model
+            .accounts_of(ShardAddress::ROOT)
+            .map(|(address, account)| (*address, (account.balance, account.next)))
+            .collect())
+    }
+
+    /// The watch of the network that continues this one. `is_exact`: [`Watch::last_cut`] has been made.
+    pub(crate) fn successor(&self, shape: Arc<Shape>, cut: &LastCut, is_exact: bool) -> Watch {
+        let mut next = Watch::new(shape.clone());
+        next.payments = self.payments.clone();
+        next.model.fees = self.model.fees.clone();
+        next.model.objects.inherit(&cut.waiting, is_exact.then_some(&self.model.objects));
+        if is_exact {
+            next.gas.inherit(&self.gas, &shape);
+        }
+        next
+    }
+
+    /// The start states have these accounts, but for the money that a split moves between registries. Seqs count only if `has_seqs`.
+    pub(crate) fn starts_with(&self, expected: &Accounts, old_level: u8, has_seqs: bool) -> Check {
+        let registries: BTreeMap<Address, Address> = self
+            .shape
+            .shards
+            .iter()
+            .map(|shard| (registry_of(*shard), registry_of(shard.prefix(old_level).unwrap())))
+            .collect();
+        let mut differences = expected.clone();
+        for (address, account) in self.model.accounts_of(ShardAddress::ROOT) {
+            let (balance, next) = differences.entry(*registries.get(address).unwrap_or(address)).or_default();
+            *balance -= account.balance;
+            *next = if has_seqs { next.abs_diff(account.next) } else { 0 };
+        }
+        differences.retain(|_, difference| *difference != (0, 0));
+        hold!(NAME, differences.is_empty(), "the start states lack these balances and seqs: {differences:?}");
+        Ok(())
+    }
+}
+
+fn hex(text: &str) -> [u8; 32] {
+    std::array::from_fn(|index| u8::from_str_radix(&text[2 * index..2 * index + 2], 16).unwrap())
+}

@@ -1,0 +1,254 @@
+//! A restart: all machines stop at a random moment, and a new genesis continues the network from their stores.
+//!
+//! Clients keep their signed payments, and programs their counts. So the checks at the end of a run cover both networks.
+
+use super::{Event, Node, World, lasting, pace, seats};
+use crate::faults::Faults;
+use crate::hold;
+use crate::keys::StandInChecker;
+use crate::random::Random;
+use crate::shape::Shape;
+use crate::store::Store;
+use crate::watch::Broken;
+use crate::watch::restart::NAME;
+use smt_ledger::ShardLedger;
+use smt_ledger::objects::registry_of;
+use smt_restart::{Choices, Export, Inputs, LastCut, POSITION_GAP, RECENT_CREDIT_BYTES, RestartError};
+use smt_types::log::position_of;
+use smt_types::message::NodeId;
+use smt_types::{Digest, ReplicaIndex};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+/// The highest age of a backup, microseconds.
+const BACKUP_AGE_US: u64 = 4_000_000;
+
+/// What a seed has drawn for its restart.
+pub(super) struct Plan {
+    random: Random,
+    /// Whether one shard loses some of its stores, up to all but one.
+    loses_stores: bool,
+    /// Whether every shard splits into three.
+    grows: bool,
+    /// A copy of one machine's store from some seconds earlier. Its shard then loses all other stores.
+    backup: Option<(usize, Store)>,
+}
+
+/// An export, with the machine that it is from.
+type Exported = (usize, (String, Export));
+
+impl Plan {
+    /// Draws a plan, and takes out the faults that do not go with it.
+    pub(super) fn draw(seed: u64, faults: &mut Faults) -> Plan {
+        let mut random = Random::new(seed.rotate_left(24) ^ 0x2e57);
+        let (loses_stores, grows) =
+            (random.chance(400), faults.level <= 1 && faults.replicas <= 4 && random.chance(400));
+        // The money of a shard that signs anything cannot be explained.
+        faults.rogue = false;
+        if loses_stores && (faults.prices || random.chance(500)) {
+            // Without objects, all accounts can be recomputed whatever is lost.
+            (faults.call_every, faults.traders) = (0, false);
+        }
+        Plan { random, loses_stores, grows, backup: None }
+    }
+}
+
+impl World {
+    pub(super) fn plan_restart(&mut self) {
+        if let Some(plan) = &mut self.restart {
+            let delay = plan.random.below(self.end - self.now);
+            self.at(delay, Event::NewGenesis);
+        }
+    }
+
+    pub(super) fn restart_network(&mut self) -> Result<(), Broken> {
+        let mut plan = self.restart.take().unwrap();
+        if plan.loses_stores && plan.backup.is_none() && self.now + BACKUP_AGE_US < self.end && plan.random.chance(600)
+        {
+            let node = plan.random.pick(&self.machines(|node| !node.is_gone));
+            let mut store = self.nodes[node].store.clone();
+            store.crash(&mut plan.random);
+            self.at(plan.random.below(BACKUP_AGE_US), Event::NewGenesis);
+            self.restart = Some(Plan { backup: Some((node, store)), ..plan });
+            return Ok(());
+        }
+        self.note(|_| "the network is restarted".into());
+        let exports = self.stop_and_export(&mut plan)?;
+        let cut = self.last_cut(exports.iter().map(|(_, named)| named.clone()).collect())?;
+        let (old_level, report) = (self.shape.level, &cut.report);
+        let replicas = if self.faults.liars == 0 && self.faults.small.is_none() {
+            plan.random.pick(&[3, 4])
+        } else {
+            self.shape.replicas
+        };
+        let shape = self.shape.successor(&cut, old_level + u8::from(plan.grows), replicas);
+        let shape = Arc::new(shape.map_err(|error| (NAME, error.to_string()))?);
+        hold!(NAME, shape.network.supply == self.shape.network.supply, "the supply becomes {:?}", shape.network.supply);
+        self.watch.keeps_finals(report)?;
+        if report.shards.iter().all(|end| end.doubt.is_none()) {
+            self.keeps_answers(&shape)?;
+        }
+
+        let is_newest =
+            |(shard, end): (_, &smt_restart::report::ShardEnd)| self.watch.model.epoch(shard).0 == end.epoch;
+        let is_exact = !plan.loses_stores && self.shape.shards.iter().copied().zip(&report.shards).all(is_newest);
+        let expected = if is_exact {
+            hold!(NAME, report.discrepancies.is_empty(), "all stores are there, and yet: {:?}", report.discrepancies);
+            let base = |header: &String| {
+                exports.iter().find(|(_, (_, export))| export.header().digest().to_hex() == *header).unwrap().0
+            };
+            let bases = report.shards.iter().map(|end| &self.nodes[base(&end.header)]);
+            let bases = bases.map(|node| ShardLedger::open(node.id.shard, &node.store).unwrap()).collect();
+            Some(self.watch.last_cut(&cut, bases)?)
+        } else if self.callers.is_empty() && report.discrepancies.is_empty() {
+            Some(self.watch.replayed(report)?)
+        } else {
+            None
+        };
+        let watch = self.watch.successor(shape.clone(), &cut, is_exact);
+        expected.map_or(Ok(()), |expected| watch.starts_with(&expected, old_level, is_exact))?;
+
+        self.count(if is_exact { "restart" } else { "restart without some stores" });
+        let kinds = [
+            ("restart that splits shards", plan.grows),
+            ("restart that makes payments", !report.payments.is_empty()),
+            ("restart that runs operations", !report.operations.is_empty()),
+            ("restart with waiting messages", !cut.waiting.is_empty()),
+            ("restart with discrepancies", !report.discrepancies.is_empty()),
+        ];
+        kinds.into_iter().filter(|(_, is_so)| *is_so).for_each(|(kind, _)| self.count(kind));
+        self.set_back = self.watch.leapt;
+        self.move_clients(&shape, is_exact);
+        self.certified_min = self.certified_min.saturating_sub(self.watch.certified.len() as u64);
+        self.counts.certified += self.watch.certified.len() as u64;
+        (self.watch, self.shape) = (watch, shape);
+        self.start_anew(&mut plan.random);
+        Ok(())
+    }
+
+    /// Crashes all machines, and exports the stores that are left.
+    fn stop_and_export(&mut self, plan: &mut Plan) -> Result<Vec<Exported>, Broken> {
+        (0..self.nodes.len()).for_each(|node| self.stop(node, 0));
+        let mut kept = self.machines(|node| !node.is_gone);
+        if let Some((survivor, store)) = plan.backup.take() {
+            let node = &mut self.nodes[survivor];
+            (node.store, node.overtaken) = (store, Vec::new());
+            kept.retain(|other| self.nodes[*other].id.shard != self.nodes[survivor].id.shard);
+            kept.push(survivor);
+        } else if plan.loses_stores {
+            let shard = plan.random.pick(&self.shape.shards);
+            let mut lost = self.machines(|node| !node.is_gone && node.id.shard == shard);
+            plan.random.shuffle(&mut lost);
+            lost.truncate(plan.random.pick(&[1, lost.len() - 1, lost.len() - 1]));
+            kept.retain(|node| !lost.contains(node));
+        }
+        let mut exports = Vec::new();
+        for number in kept {
+            let node = &mut self.nodes[number];
+            // A crash before the sync may keep a record nonetheless.
+            for fact in std::mem::take(&mut node.overtaken).iter().filter(|fact| fact.is_in(&node.store)) {
+                self.watch.fact(node.id, fact, &node.store)?;
+            }
+            let export = Export::read(&node.store, &self.shape.network, node.me, RECENT_CREDIT_BYTES);
+            exports.push((
+                number,
+                (node.id.to_string(), export.map_err(|error| (NAME, format!("{}: {error}", node.id)))?),
+            ));
+        }
+        Ok(exports)
+    }
+
+    /// Executes the last cut as operators would: they accept the newest header of each shard, and let the first owners bear any loss.
+    fn last_cut(&self, exports: Vec<(String, Export)>) -> Result<LastCut, Broken> {
+        let (genesis, network) = (&self.shape.genesis, &*self.shape.network);
+        let inputs = Inputs {
+            genesis,
+            genesis_hash: Digest::ZERO,
+            network,
+            exports: &exports,
+            receipts: &[],
+            checker: &StandInChecker,
+        };
+        let headers = self.shape.shards.iter().filter_map(|shard| {
+            let own = exports.iter().map(|(_, export)| export.header()).filter(|header| header.shard == *shard);
+            own.max_by_key(|header| header.epoch).map(|header| header.digest())
+        });
+        let mut choices = Choices { headers: headers.collect(), ..Choices::default() };
+        if let Err(RestartError::Unsettled { mut missing, .. }) = LastCut::execute(inputs, &choices) {
+            let unsettled = LastCut::execute(inputs, &Choices { is_copy: true, ..choices.clone() }).unwrap();
+            let shape = self
+                .shape
+                .successor(&unsettled, self.shape.level, self.shape.replicas)
+                .map_err(|error| (NAME, error.to_string()))?;
+            let adjustments = choices.adjustments.insert(BTreeMap::new());
+            for (address, account) in
+                shape.starts.iter().flat_map(|start| &start.accounts).filter(|(address, _)| !address.is_object())
+            {
+                let share = missing.max(-i128::from(account.balance.0));
+                adjustments.insert(*address, share as i64);
+                missing -= share;
+            }
+        }
+        LastCut::execute(inputs, &choices).map_err(|error| (NAME, error.to_string()))
+    }
+
+    /// The log of each shard goes on beyond every operation that was answered.
+    fn keeps_answers(&self, next: &Shape) -> Result<(), Broken> {
+        for (shard, ordinal) in &self.heard {
+            let reached =
+                next.genesis.start_of(shard.shards(next.level).next().unwrap()).unwrap().position - POSITION_GAP;
+            hold!(
+                NAME,
+                position_of(*ordinal).0 <= reached,
+                "operation {ordinal} of {shard} was answered, and the log ends at {reached}"
+            );
+        }
+        Ok(())
+    }
+
+    /// Clients and callers follow their accounts and objects into the new shards.
+    fn move_clients(&mut self, next: &Shape, is_exact: bool) {
+        let is_split = next.level > self.shape.level;
+        self.has_lost_entries = !is_exact;
+        for caller in &mut self.callers {
+            let is_stranded = is_split && (self.faults.prices || caller.object == registry_of(caller.shard));
+            caller.is_retired = is_stranded || (!is_exact && !caller.is_counting());
+            caller.move_to(next.level, |signed| self.watch.ordered.ordinal_of(&signed.operation.id()).is_some());
+        }
+        if !is_exact {
+            self.traders.clear();
+            self.clubs.clear();
+        }
+        self.clients.retain(|client| !(client.is_patron && is_split));
+        for client in &mut self.clients {
+            client.owner.shard = client.owner.address.shard(next.level);
+            client.traders.clone_from(&self.traders);
+        }
+    }
+
+    /// Starts new machines, with the faults of the run for at least five more seconds.
+    fn start_anew(&mut self, random: &mut Random) {
+        let shape = self.shape.clone();
+        (self.faults.level, self.faults.replicas) = (shape.level, shape.replicas);
+        let seats = shape.shards.iter().flat_map(|shard| {
+            (0..shape.replicas).map(|index| NodeId { shard: *shard, replica: ReplicaIndex(index as u8) })
+        });
+        self.nodes = seats
+            .zip(0..)
+            .map(|(id, keys)| Node::new(&shape, id, keys, random.between(0, 2 * self.faults.skew)))
+            .collect();
+        self.links = lasting::links(self.nodes.len(), self.faults.link_max, &mut self.lasting);
+        (self.pace, self.operators) =
+            (pace::Pace::new(&shape), seats::Operators::draw(random.below(1 << 32), Some(false)));
+        self.queue.clear();
+        self.blocked.clear();
+        self.slow_until.clear();
+        self.heard.clear();
+        self.now += random.pick(&[10_000_000, 100_000_000]);
+        self.end = self.end.max(self.now + 5_000_000);
+        if self.faults.liars > 0 {
+            self.honest_shards().into_iter().for_each(|shard| self.corrupt(shard));
+        }
+        self.prepare();
+    }
+}

@@ -1,0 +1,86 @@
+# Alerts for Prometheus. Each `runbook` names a section of the book, which is installed in share/doc/smt-node/book.
+groups:
+  - name: smt-node
+    rules:
+      - alert: SmtNodeDown
+        expr: up{job="smt-node"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+          runbook: operate/runbooks.html#a-node-is-down-or-not-ready
+      - alert: SmtNodeNotReady
+        expr: smt_readiness{state="ready"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is not ready"
+          runbook: operate/runbooks.html#a-node-is-down-or-not-ready
+      - alert: SmtSeatSilent
+        expr: smt_seat_signs == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Seat {{ $labels.replica }} does not sign, so its shard tolerates one failure less"
+          runbook: operate/runbooks.html#a-lost-disk
+      - alert: SmtNoQuorum
+        expr: smt_committee_signing < smt_committee_quorum
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Too few seats sign in the shard of {{ $labels.instance }}, so it has stopped"
+          runbook: operate/runbooks.html#no-quorum
+      - alert: SmtShardSilent
+        expr: smt_cut_open_parts > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Some shard is silent or its time is ahead, as {{ $labels.instance }} sees it"
+          runbook: operate/runbooks.html#no-quorum
+      - alert: SmtFork
+        expr: smt_convictions > 0 or smt_readiness{state="forked"} == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "A seat in the shard of {{ $labels.instance }} has signed conflicting records"
+          runbook: operate/runbooks.html#a-fork
+      - alert: SmtClockWrong
+        expr: abs(smt_clock_ahead_seconds) > 0.5
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from those of its peers"
+          runbook: operate/runbooks.html#a-wrong-clock
+      - alert: SmtDiskLow
+        expr: smt_disk_free_bytes - smt_disk_reserve_bytes < 2e9
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has less than 2 GB left before it pauses"
+          runbook: operate/runbooks.html#a-full-disk
+      - alert: SmtDiskSlow
+        expr: histogram_quantile(0.5, rate(smt_store_sync_seconds_bucket[5m])) > 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Most synced writes of {{ $labels.instance }} take longer than 100 ms"
+          runbook: operate/runbooks.html#a-slow-disk
+      - alert: SmtArchiveGap
+        expr: smt_archive_missing_epochs > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} lacks epochs"
+          runbook: operate/runbooks.html#a-gap-in-the-archive
+      - alert: SmtFaucetLow
+        expr: smt_faucet_balance_units < smt_faucet_daily_units
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The faucet of {{ $labels.instance }} has less than it may pay in a day"
+          runbook: operate/runbooks.html#a-new-faucet-key
+      - alert: SmtChangeApproved
+        expr: smt_approvals > 0
+        labels: {severity: info}
+        annotations:
+          summary: "Seat {{ $labels.replica }} approves new keys, rules or budgets"
+          runbook: operate/runbooks.html#an-unexpected-approval

@@ -1,0 +1,100 @@
+//! Logs what an operator needs to know: each change of readiness, peers, signing seats and sequencer, and the progress of each minute.
+//!
+//! A task of its own compares the node's state twice a second. So the log agrees with `status`, and a peer that connects and disconnects
+//! all the time cannot flood it.
+
+use super::{Status, signing};
+use smt_api::schema::Readiness;
+use smt_api::stage::Stage;
+use smt_types::message::NodeId;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+use tracing::{info, warn};
+
+/// The time between two comparisons.
+const INTERVAL: Duration = Duration::from_millis(500);
+
+/// The time between two lines of progress.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(60);
+
+/// What the log has said so far.
+struct Logged {
+    readiness: Option<Readiness>,
+    peers: BTreeSet<NodeId>,
+    silent_seats: BTreeSet<NodeId>,
+    sequencer: Option<u8>,
+    /// The time of the last line of progress.
+    progress_at: Instant,
+    /// The number of final payments at that time.
+    payments: u64,
+}
+
+/// Runs until it is aborted.
+pub(crate) async fn log(status: Arc<Status>) {
+    let (peers, silent_seats) = Default::default();
+    let mut logged =
+        Logged { readiness: None, peers, silent_seats, sequencer: None, progress_at: Instant::now(), payments: 0 };
+    loop {
+        sleep(INTERVAL).await;
+        logged.peers(&status);
+        logged.seats(&status);
+        logged.readiness(&status);
+        if logged.progress_at.elapsed() >= PROGRESS_INTERVAL {
+            logged.progress(&status);
+        }
+    }
+}
+
+impl Logged {
+    /// Covers the replicas that the node stays connected to. It visits others only for a query.
+    fn peers(&mut self, status: &Status) {
+        let (view, node) = (&status.node.view, status.node.id());
+        let partners = view.network.partners(node);
+        let connected =
+            status.node.handle.swarm().connected().into_iter().filter_map(|peer| view.peer_book.node(&peer));
+        let peers: BTreeSet<NodeId> =
+            connected.filter(|peer| peer.shard == node.shard || partners.contains(peer)).collect();
+        peers.difference(&self.peers).for_each(|peer| info!(%node, %peer, "connected to a replica"));
+        self.peers.difference(&peers).for_each(|peer| info!(%node, %peer, "lost the connection to a replica"));
+        self.peers = peers;
+    }
+
+    fn seats(&mut self, status: &Status) {
+        let (node, signs) = (status.node.id(), status.signs());
+        // A seat has not had the time to sign if this node or the committee is new.
+        let silence_max_us = signing::silence_max_us(&status.node);
+        let is_new = signs.pulse.uptime_us <= silence_max_us || signs.signing() == 0 && signs.behind.is_none();
+        for signing::Signing { seat, signs, .. } in signs.seats.into_iter().filter(|_| !is_new) {
+            if signs && self.silent_seats.remove(&seat) {
+                info!(%node, %seat, "a seat signs again");
+            } else if !signs && self.silent_seats.insert(seat) {
+                warn!(%node, %seat, "a seat does not sign");
+            }
+        }
+        if self.sequencer.replace(signs.status.sequencer) != Some(signs.status.sequencer) {
+            info!(%node, sequencer = %format_args!("{}/{}", node.shard, signs.status.sequencer), "a seat is now the sequencer");
+        }
+    }
+
+    fn readiness(&mut self, status: &Status) {
+        let (node, health) = (status.node.id(), status.signs().health());
+        let (state, reasons) = (health.readiness.word(), health.reasons.join("; "));
+        match self.readiness.replace(health.readiness) {
+            Some(before) if before == health.readiness => {}
+            _ if health.readiness == Readiness::Ready => info!(%node, "the node is ready"),
+            Some(Readiness::Ready) => warn!(%node, state, reasons, "the node is no longer ready"),
+            _ => info!(%node, state, reasons, "the node is not ready"),
+        }
+    }
+
+    fn progress(&mut self, status: &Status) {
+        let (node, signs) = (status.node.id(), status.signs());
+        let total = signs.pulse.reached(Stage::Final);
+        let payments = total.saturating_sub(std::mem::replace(&mut self.payments, total));
+        let (state, epoch, peers) = (signs.health().readiness.word(), signs.status.epoch, self.peers.len());
+        info!(%node, state, epoch, payments, peers, signing = (!signs.follows).then(|| signs.signing()), "progress of the last minute");
+        self.progress_at = Instant::now();
+    }
+}

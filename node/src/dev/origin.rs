@@ -1,0 +1,63 @@
+//! The genesis of a development network: that of its shape, or one that continues a copy of another network.
+
+use super::state::StateDir;
+use crate::run::replica_files::read_genesis;
+use anyhow::{Context as _, ensure};
+use smt_base::durable;
+use smt_base::output::say;
+use smt_genesis::GENESIS_FILE;
+use smt_genesis::restart::{Remains, output_files};
+use smt_genesis::shape::{CurrencyText, Shape};
+use smt_restart::{Choices, LastCut, Report};
+use smt_types::{Canonical as _, Genesis};
+use std::path::PathBuf;
+
+/// Executes the last cut of the network whose exports are in `paths`. Returns `None` if there are no paths.
+pub(super) fn last_cut(paths: &[PathBuf]) -> anyhow::Result<Option<LastCut>> {
+    if paths.is_empty() {
+        return Ok(None);
+    }
+    let cut = Remains::read(paths)?.last_cut(&Choices { is_copy: true, ..Choices::default() })?;
+    say(&crate::genesis::words::restart(&cut.report));
+    Ok(Some(cut))
+}
+
+/// The shape of a copy. It has prices if the original has, and at least as many shards. `shards` is the number that the user has asked for.
+pub(super) fn shape_of_copy(shape: Shape, shards: Option<u16>, original: &Genesis) -> Shape {
+    Shape {
+        shards: shards.unwrap_or(u16::try_from(original.committees.len()).unwrap_or(u16::MAX)),
+        public_limits: original.limits.prices.is_some(),
+        currency: shape.currency.or(original.currency.map(CurrencyText)),
+        ..shape
+    }
+}
+
+/// Returns the genesis of the network in `state`. For a new network, it first writes that genesis and its start states.
+pub(super) fn prepare(state: &StateDir, original: Option<&LastCut>) -> anyhow::Result<Genesis> {
+    let dir = state.genesis_dir();
+    if dir.join(GENESIS_FILE).exists() {
+        let kept = read_genesis(&dir.join(GENESIS_FILE))?;
+        let is_copy_of = |cut: &LastCut| {
+            kept.predecessor.as_ref().is_some_and(|old| old.report == Report::digest(cut.report.to_json().as_bytes()))
+        };
+        let path = state.path().display();
+        ensure!(
+            original.is_none_or(is_copy_of),
+            "{path} has a network that does not continue these exports. --fresh replaces it"
+        );
+        return Ok(kept);
+    }
+    let (mut genesis, mut files) = (state.shape().genesis(), Vec::new());
+    if let Some(cut) = original {
+        let starts;
+        (genesis, starts) = cut.continue_in(Genesis { limits: cut.old_genesis().limits, ..genesis })?;
+        files = output_files(&genesis, &starts, cut);
+    }
+    // The genesis comes last, because it marks the directory as complete.
+    for (name, bytes) in files.into_iter().chain([(GENESIS_FILE.into(), genesis.to_bytes())]) {
+        let path = dir.join(name);
+        let written = path.parent().map_or(Ok(()), durable::make_dir).and_then(|()| durable::replace(&path, &bytes));
+        written.with_context(|| format!("writing {}", path.display()))?;
+    }
+    Ok(genesis)
+}

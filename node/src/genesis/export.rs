@@ -1,0 +1,70 @@
+//! `smt-node genesis export`.
+
+use super::print;
+use crate::admin::check::owner;
+use crate::run::replica_files::network_from;
+use anyhow::{Context as _, anyhow};
+use clap::Args;
+use smt_base::durable;
+use smt_genesis::restart::export_file;
+use smt_restart::{Export, RECENT_CREDIT_BYTES};
+use smt_store::disk::Disk;
+use smt_store::{Examined, Store, StoreContext};
+use std::path::PathBuf;
+use std::sync::Arc;
+
+/// The block cache for reading a store, in bytes.
+const CACHE_BYTES: usize = 64 << 20;
+
+#[derive(Debug, Args)]
+pub(super) struct ExportCommand {
+    /// The state directory of a stopped replica or follower. Several may follow each other
+    #[arg(long, value_name = "DIR", required = true, num_args = 1..)]
+    state: Vec<PathBuf>,
+    /// The genesis file of the network that has stopped
+    #[arg(long, value_name = "FILE")]
+    genesis: PathBuf,
+    /// Directory for the exports. Each is named SHARD-SEAT-HASH.export
+    #[arg(long, value_name = "DIR")]
+    out: PathBuf,
+    /// Export all credits between shards that the store has, and not only those of about the last 100,000 payments. Use it if the
+    /// surviving store of another shard is far behind
+    #[arg(long)]
+    all_credits: bool,
+}
+
+impl ExportCommand {
+    pub(super) fn run(&self) -> anyhow::Result<()> {
+        let (genesis, network, hash, _) = network_from(&self.genesis, None)?;
+        let context = StoreContext::new(CACHE_BYTES, CACHE_BYTES / 2);
+        let credit_bytes = if self.all_credits { usize::MAX } else { RECENT_CREDIT_BYTES };
+        for state in &self.state {
+            let examined = Store::examine(state, &context);
+            let Examined { store, identity, .. } =
+                examined.context("only the store of a stopped node can be exported")?;
+            let node =
+                owner(&identity, &network, &hash).map_err(|text| anyhow!("{} has a store {text}", state.display()))?;
+            let disk = Disk::new(Arc::new(store));
+            let export = Export::read(&disk, &network, node, credit_bytes);
+            // A row that cannot be read looks like one that is absent.
+            disk.failure().map_or(Ok(()), Err).with_context(|| format!("reading {}", state.display()))?;
+            let export = export.with_context(|| format!("cannot export {}", state.display()))?;
+
+            let seat = if node.is_follower() { "follower".to_owned() } else { node.replica.to_string() };
+            let bytes = export_file(&genesis, &export);
+            // Several followers, and a seat's old and new machine, may all contribute. The hash keeps their files apart.
+            let hash = hex::encode(blake3::hash(&bytes).as_bytes().first_chunk::<4>().unwrap_or(&[0; 4]));
+            let path = self.out.join(format!("{}-{seat}-{hash}.export", node.shard));
+            let written = durable::make_dir(&self.out).and_then(|()| durable::replace(&path, &bytes));
+            written.with_context(|| format!("writing {}", path.display()))?;
+            let (epoch, accounts) = (export.header().epoch, export.contents.accounts.len());
+            print(&format!(
+                "{}: shard {} at epoch {epoch}, {accounts} accounts, {} bytes",
+                path.display(),
+                node.shard,
+                bytes.len()
+            ))?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,159 @@
+"""Prometheus watches real nodes with the shipped rules. It raises no alert while they are healthy, and each one when its fault is caused.
+
+  scripts/test alerts
+
+The rules are first checked with promtool. Prometheus then gets a copy in which a minute lasts two seconds.
+"""
+
+import contextlib
+import json
+import re
+import shutil
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+from smt_client.key import address_bytes, address_text
+
+from . import launcher
+from .archive import Net, check
+from .launcher import HOST, ROOT, until
+
+DEPLOY = ROOT / "node/deploy"
+RULES = (DEPLOY / "alerts.yml").read_text()
+SLOW_SYNC = "#include <unistd.h>\n#include <sys/syscall.h>\nint fdatasync(int fd) { usleep(150000); return syscall(SYS_fdatasync, fd); }\n"
+
+
+class Watched(Net):
+    """Three shards of three, and a follower that is the faucet."""
+
+    def __init__(self, stack, folder):
+        faucet = re.search(r"smttest1\w+", launcher.smt("faucet", "new", "--out", folder / "faucet.key"))[0]
+        super().__init__(folder, 3, 200, 0, "--account", f"{address_text(address_bytes(faucet, 'smttest'), 'smtdev')}=1000000")
+        stack.callback(lambda: launcher.kill(*self.processes.values()))
+        self.fired, self.port = set(), launcher.reserve_ports(1)[0]
+        for seat in self.seats:
+            self.start(seat)
+        self.start_faucet(1000)
+        self.wait_until_ready()
+        (folder / "alerts.yml").write_text(re.sub(r"(?<=for: )(\d+)m|(?<=\[)(\d+)m", lambda found: f"{2 * int(found[1] or found[2])}s", RULES))
+        targets = json.dumps([self.url(seat)[7:] for seat in self.processes])
+        config = re.sub(r"(?<=targets: ).*", targets, re.sub(r"\d+s", "1s", (DEPLOY / "prometheus.yml").read_text()))
+        (folder / "prometheus.yml").write_text(config)
+        words = ["prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb", f"--web.listen-address={HOST}:{self.port}"]
+        stack.enter_context(launcher.Process(*words, log=folder / "prometheus.log", cwd=folder))
+
+    def start(self, seat, *flags, **variables):
+        usual, self.env = self.env, self.env | variables
+        super().start(seat, "--retain-epochs", 64, *flags)
+        self.env = usual
+
+    def start_faucet(self, daily, *flags):
+        self.start("follower", "--faucet-key", "faucet.key", "--faucet-daily", daily, *flags)
+
+    def restart(self, seat, *flags, **variables):
+        self.stop(seat)
+        self.start(seat, *flags, **variables)
+
+    def query(self, expression):
+        status, text = launcher.request(f"http://{HOST}:{self.port}", f"/api/v1/query?query={expression}")
+        return [row["metric"] for row in json.loads(text)["data"]["result"]] if status == 200 else []
+
+    def firing(self):
+        return {(alert["alertname"], alert["instance"]) for alert in self.query("ALERTS{alertstate='firing'}")}
+
+    def expect(self, fault, **seats):
+        """Waits until each of these alerts fires for its seat."""
+        wanted = {(name, self.url(seat)[7:]) for name, seat in seats.items()}
+        until(f"{fault}: {wanted}", lambda: wanted <= self.firing(), pause=0.5)
+        self.fired |= set(seats)
+        check(True, f"{fault} raises {', '.join(seats)}")
+
+    def expect_quiet(self):
+        until("all alerts end", lambda: not self.query("ALERTS"), pause=0.5)
+
+    def library(self, source):
+        launcher.run("cc", "-shared", "-fPIC", "-o", library := self.folder / f"{source.stem}.so", source)
+        return str(library)
+
+
+def check_files():
+    launcher.run("promtool", "check", "config", DEPLOY / "prometheus.yml")
+    launcher.run("promtool", "test", "rules", ROOT / "node/tests/system/alerts.test.yml")
+    check(True, "promtool accepts the rules, and its tests of them pass")
+
+
+def cause_faults(net):
+    until("Prometheus sees all nodes", lambda: len(net.query("smt_build_info")) == 10)
+    for _ in range(30):
+        time.sleep(1)
+        if firing := net.firing():
+            check(False, f"a healthy network raises {firing}")
+    check(True, "a healthy network raises no alert")
+
+    # These faults do not affect each other.
+    (net.folder / "slow_sync.c").write_text(SLOW_SYNC)
+    net.restart("0-0", LD_PRELOAD=net.library(net.folder / "slow_sync.c"))
+    net.restart("1-0", LD_PRELOAD=net.library(ROOT / "node/tests/all/support/wrongclock.c"), WRONGCLOCK_S="60")
+    net.restart("2-0", "--disk-reserve-mib", (shutil.disk_usage(net.folder).free >> 20) - 1000)
+    net.stop("follower")
+    shutil.rmtree(net.folder / "follower")
+    until("the replicas have pruned", lambda: min(net.metric(seat, "smt_first_epoch") for seat in net.seats) > 0)
+    net.start_faucet(2_000_000, "--archive", "archive")
+    net.smt("budgets", "approve", "--fuel-per-second", 50_000_000, "--state", "2-1", "--confirm")
+    net.expect("a slow disk", SmtDiskSlow="0-0")
+    net.expect("a wrong clock", SmtClockWrong="1-0", SmtNodeNotReady="1-0")
+    net.expect("a disk that is nearly full", SmtDiskLow="2-0")
+    net.expect("a faucet with too little money", SmtFaucetLow="follower")
+    net.expect("an archive that nobody can fill", SmtArchiveGap="follower")
+    net.expect("an approval", SmtChangeApproved="2-2")
+    net.smt("budgets", "withdraw", "--state", "2-1")
+    for seat in ("0-0", "1-0", "2-0"):
+        net.restart(seat)
+    net.stop("follower")
+    net.start_faucet(1000)
+    net.expect_quiet()
+    check(True, "the alerts end with their faults")
+
+    def lose_disk(seat):
+        net.stop(seat)
+        shutil.rmtree(net.folder / seat / "store")
+        net.smt("init", "--first-start", "--state", seat)
+        net.start(seat)
+
+    lose_disk("0-1")
+    net.expect("a lost disk whose node is still connected", SmtSeatSilent="0-0")
+    check(not any(name == "SmtNoQuorum" for name, _ in net.firing()), "the shard keeps its quorum")
+    net.stop("0-2")
+    net.expect("a second loss", SmtNodeDown="0-2", SmtNoQuorum="0-0", SmtShardSilent="1-0")
+
+    # Seat 2-0 makes cuts with 2-1, goes back to an old copy of its store, and makes other cuts with 2-2.
+    net.stop("2-0", "2-1", "2-2")
+    shutil.copytree(net.folder / "2-0", net.folder / "backup")
+    for partner in ("2-1", "2-2"):
+        shutil.rmtree(net.folder / "2-0")
+        shutil.copytree(net.folder / "backup", net.folder / "2-0")
+        net.start("2-0")
+        net.start(partner)
+        launcher.wait_until_ready(net.url("2-0"), net.url(partner))
+        time.sleep(2)
+        net.stop("2-0", partner)
+    net.start("2-1")
+    net.start("2-2")
+    until("a fork is seen", lambda: any(name == "SmtFork" for name, _ in net.firing()), pause=0.5)
+    net.fired.add("SmtFork")
+    check(True, "a store that was restored from a backup raises SmtFork")
+    check(net.fired == set(re.findall(r"alert: (\w+)", RULES)), "every alert has fired")
+
+
+def main():
+    launcher.exit_on_signals()
+    check_files()
+    with contextlib.ExitStack() as stack:
+        cause_faults(Watched(stack, Path(stack.enter_context(tempfile.TemporaryDirectory()))))
+    print("test alerts ... ok")
+
+
+if __name__ == "__main__":
+    sys.exit(main())
